@@ -42,8 +42,14 @@
     <client>${project.build.directory}/tidemark-client</client>
     <!-- JVMs that run test classes side by side. Most tests wait for a server more than they compute. At most 5. -->
     <test.jvms>3</test.jvms>
-    <!-- The tags of the tests that run. The profile slow has the opposite of each, so every test is in exactly one of the two runs. -->
-    <test.unit.tags>!slow</test.unit.tags>
+    <!-- The folder for the tests' temporary files. It must allow programs. -->
+    <test.tmp>${java.io.tmpdir}</test.tmp>
+    <!-- A run that starts few JVMs doesn't prepare their classes. -->
+    <tidemark.fewJvms>true</tidemark.fewJvms>
+    <!-- A pattern for the files that Error Prone leaves out. -->
+    <errorprone.excluded>none</errorprone.excluded>
+    <!-- The tags of the tests that run. The profile slow has all others, except the planted bugs of `.ci/long mutants`. -->
+    <test.unit.tags>!slow &amp; !planted</test.unit.tags>
     <test.integration.tags>smoke</test.integration.tags>
     <!-- Tests provoke errors. Each class logs to its own *-output.txt in target/surefire-reports or target/failsafe-reports. -->
     <maven.test.redirectTestOutputToFile>true</maven.test.redirectTestOutputToFile>
@@ -414,6 +420,24 @@
     </pluginManagement>
     <plugins>
       <plugin>
+        <artifactId>maven-enforcer-plugin</artifactId>
+        <version>3.5.0</version>
+        <executions>
+          <execution>
+            <goals>
+              <goal>enforce</goal>
+            </goals>
+            <configuration>
+              <rules>
+                <requireMavenVersion>
+                  <version>3.6.3</version>
+                </requireMavenVersion>
+              </rules>
+            </configuration>
+          </execution>
+        </executions>
+      </plugin>
+      <plugin>
         <artifactId>maven-compiler-plugin</artifactId>
         <version>3.14.0</version>
         <configuration>
@@ -423,7 +447,7 @@
             <arg>-Werror</arg>
             <arg>-XDcompilePolicy=simple</arg>
             <arg>--should-stop=ifError=FLOW</arg>
-            <arg>-Xplugin:ErrorProne -XepDisableWarningsInGeneratedCode -Xep:NullAway:ERROR -XepOpt:NullAway:OnlyNullMarked=true -XepOpt:NullAway:HandleTestAssertionLibraries=true -Xep:CheckReturnValue:ERROR -Xep:MissingSummary:OFF -Xep:ImmutableEnumChecker:OFF -Xep:InlineMeSuggester:OFF</arg>
+            <arg>-Xplugin:ErrorProne -XepExcludedPaths:${errorprone.excluded} -XepDisableWarningsInGeneratedCode -Xep:NullAway:ERROR -XepOpt:NullAway:OnlyNullMarked=true -XepOpt:NullAway:HandleTestAssertionLibraries=true -Xep:CheckReturnValue:ERROR -Xep:MissingSummary:OFF -Xep:ImmutableEnumChecker:OFF -Xep:InlineMeSuggester:OFF</arg>
           </compilerArgs>
           <annotationProcessorPaths>
             <path>
@@ -447,7 +471,7 @@
                 <arg>-Xlint:all,-classfile,-processing,-serial</arg>
                 <arg>-XDcompilePolicy=simple</arg>
                 <arg>--should-stop=ifError=FLOW</arg>
-                <arg>-Xplugin:ErrorProne -XepDisableAllWarnings -Xep:CheckReturnValue:OFF -Xep:NullAway:OFF</arg>
+                <arg>-Xplugin:ErrorProne -XepExcludedPaths:${errorprone.excluded} -XepDisableAllWarnings -Xep:CheckReturnValue:OFF -Xep:NullAway:OFF</arg>
               </compilerArgs>
             </configuration>
           </execution>
@@ -480,7 +504,7 @@
         <artifactId>maven-surefire-plugin</artifactId>
         <version>3.5.4</version>
         <configuration>
-          <argLine>${jvm.opens} ${test.compiler} ${test.chronicle} -XX:+UseSerialGC -Xmx1g -Dtidemark.jvm=${surefire.forkNumber}</argLine>
+          <argLine>${jvm.opens} ${test.compiler} ${test.chronicle} -XX:+UseSerialGC -Xmx1g -Djava.io.tmpdir=${test.tmp} -Dtidemark.jvm=${surefire.forkNumber}</argLine>
           <forkCount>${test.jvms}</forkCount>
           <groups>${test.unit.tags}</groups>
           <!-- Short classes come last, so no JVM waits long for another. -->
@@ -492,7 +516,7 @@
         <artifactId>maven-failsafe-plugin</artifactId>
         <version>3.5.4</version>
         <configuration>
-          <argLine>${jvm.opens} ${test.compiler} ${test.chronicle} -XX:+UseSerialGC -Xmx1g -Dtidemark.jvm=${surefire.forkNumber}</argLine>
+          <argLine>${jvm.opens} ${test.compiler} ${test.chronicle} -XX:+UseSerialGC -Xmx1g -Djava.io.tmpdir=${test.tmp} -Dtidemark.jvm=${surefire.forkNumber}</argLine>
           <forkCount>${test.jvms}</forkCount>
           <groups>${test.integration.tags}</groups>
           <!-- The long classes of tier, shard and release come first, so no JVM waits long for another at the end. -->
@@ -501,6 +525,7 @@
           <classesDirectory>${project.build.outputDirectory}</classesDirectory>
           <systemPropertyVariables>
             <tidemark.jar>${project.build.directory}/tidemark.jar</tidemark.jar>
+            <tidemark.fewJvms>${tidemark.fewJvms}</tidemark.fewJvms>
           </systemPropertyVariables>
           <!-- In the locale C, which a bare machine has, Java can't hand names beyond ASCII to the commands under test. -->
           <environmentVariables>
@@ -719,7 +744,9 @@
       <!-- All tests that a plain build leaves out: kills, clusters, browsers, and the long rest. -->
       <id>slow</id>
       <properties>
-        <test.unit.tags>slow</test.unit.tags>
+        <test.jvms>5</test.jvms>
+        <tidemark.fewJvms>false</tidemark.fewJvms>
+        <test.unit.tags>slow &amp; !planted</test.unit.tags>
         <test.integration.tags>!smoke</test.integration.tags>
         <!-- A class may have tests in both runs. -->
         <surefire.reportNameSuffix>slow</surefire.reportNameSuffix>

@@ -146,6 +146,7 @@ class AdoptedStreamsIT {
             assertTrue(health.contains("orders: 500 entries were lost since the start of the server"), health);
             // This server is killed, and the next one has only the archive.
             assertEquals(200, api.fold("orders").status());
+            server.killWithRedis();
         }
         try (ServerProcess server = ServerProcess.start(dir, Map.of())) {
             Api api = server.api();

@@ -8,6 +8,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import dev.tidemark.archive.store.StreamArchive;
 import dev.tidemark.event.Event;
 import dev.tidemark.event.id.Position;
+import dev.tidemark.support.build.OnDisk;
 import dev.tidemark.support.build.TestJvms;
 import java.io.BufferedReader;
 import java.io.IOException;
@@ -28,7 +29,7 @@ import org.junit.jupiter.api.io.TempDir;
 class ArchiveKillIT {
     private static final int ROUNDS = Integer.getInteger("tidemark.rounds", 3);
 
-    @TempDir
+    @TempDir(factory = OnDisk.class)
     Path root;
 
     private final ArchiveFiles files = new ArchiveFiles();

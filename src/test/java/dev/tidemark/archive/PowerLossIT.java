@@ -15,6 +15,7 @@ import dev.tidemark.archive.store.StreamArchive;
 import dev.tidemark.event.Event;
 import dev.tidemark.event.id.Position;
 import dev.tidemark.support.Seed;
+import dev.tidemark.support.build.OnDisk;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
@@ -35,7 +36,7 @@ class PowerLossIT {
     private static final int FORCED = 3_000;
     private static final int UNFORCED = 1_500;
 
-    @TempDir
+    @TempDir(factory = OnDisk.class)
     Path root;
 
     private final ArchiveFiles files = new ArchiveFiles();

@@ -9,6 +9,7 @@ import dev.tidemark.support.RollFileBytes;
 import dev.tidemark.support.ServerProcess;
 import dev.tidemark.support.Waiting;
 import dev.tidemark.support.client.Api;
+import dev.tidemark.support.jvm.FreshJvms;
 import io.vertx.core.json.JsonObject;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -45,6 +46,7 @@ class PacksIT {
     }
 
     @Test
+    @FreshJvms
     void anotherRedisGetsPacksOnlyOnRequestAndBothFormsAreReadTogether() throws IOException {
         try (RedisProcess redis = RedisProcess.start()) {
             List<String> entries = new ArrayList<>();

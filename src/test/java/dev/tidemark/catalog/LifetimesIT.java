@@ -15,9 +15,7 @@ import dev.tidemark.support.client.Api;
 import dev.tidemark.support.client.EventStream;
 import dev.tidemark.support.client.Follower;
 import dev.tidemark.support.client.PlainRedis;
-import dev.tidemark.support.cluster.ClusterRedis;
 import dev.tidemark.support.cluster.LocalCluster;
-import dev.tidemark.support.cluster.NodeNetwork;
 import dev.tidemark.support.cluster.NodeProcess;
 import io.vertx.core.json.JsonObject;
 import java.io.IOException;
@@ -319,8 +317,7 @@ class LifetimesIT {
 
     @Test
     void followersOnAnyNodeEndAndTheNextOwnerKnowsTheFinish(@TempDir Path dir) throws Exception {
-        NodeNetwork network = NodeNetwork.ofLoopback();
-        try (LocalCluster cluster = new LocalCluster(dir, network, new ClusterRedis.WithSentinel(network.host()))) {
+        try (LocalCluster cluster = LocalCluster.withFailover(dir)) {
             cluster.start();
             cluster.api().append("run", List.of("1"));
             NodeProcess owner = cluster.owner("run");

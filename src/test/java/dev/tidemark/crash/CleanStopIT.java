@@ -11,6 +11,7 @@ import dev.tidemark.support.Speed;
 import dev.tidemark.support.Waiting;
 import dev.tidemark.support.client.Api;
 import dev.tidemark.support.client.Follower;
+import dev.tidemark.support.jvm.FreshJvms;
 import dev.tidemark.support.load.ResumingFollower;
 import dev.tidemark.support.load.Seen;
 import dev.tidemark.support.load.Writer;
@@ -33,6 +34,7 @@ import org.junit.jupiter.api.io.TempDir;
 /** SIGTERM to the built server. */
 @Tag("T12")
 @Tag("failure-12")
+@FreshJvms
 class CleanStopIT {
     private static final String STREAM = "flights";
     private static final long SHUTDOWN_MS = 10_000;

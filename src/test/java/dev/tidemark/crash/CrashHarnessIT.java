@@ -3,6 +3,8 @@ package dev.tidemark.crash;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.tidemark.support.Seed;
+import dev.tidemark.support.build.OnDisk;
+import dev.tidemark.support.jvm.FreshJvms;
 import dev.tidemark.support.load.Ledger;
 import java.nio.file.Path;
 import java.util.List;
@@ -23,6 +25,7 @@ import org.junit.jupiter.api.io.TempDir;
 @Tag("F5")
 @Tag("T13")
 @Tag("failure-1")
+@FreshJvms
 class CrashHarnessIT {
     private static final int ROUNDS = Integer.getInteger("tidemark.rounds", 4);
     private static final long SEED = Seed.value();
@@ -34,7 +37,7 @@ class CrashHarnessIT {
 
     private final Verdict verdict = new Verdict();
 
-    @TempDir(cleanup = CleanupMode.ON_SUCCESS)
+    @TempDir(factory = OnDisk.class, cleanup = CleanupMode.ON_SUCCESS)
     Path dir;
 
     @Test

@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import com.google.errorprone.annotations.CanIgnoreReturnValue;
 import dev.tidemark.support.Seed;
 import dev.tidemark.support.ServerProcess;
+import dev.tidemark.support.build.OnDisk;
 import dev.tidemark.support.client.Api;
 import dev.tidemark.support.load.ResumingFollower;
 import dev.tidemark.support.load.Seen;
@@ -46,7 +47,7 @@ class CrashIT {
     private final AtomicReference<Api> api = new AtomicReference<>();
     private final List<AutoCloseable> toClose = new ArrayList<>();
 
-    @TempDir
+    @TempDir(factory = OnDisk.class)
     Path data;
 
     @CanIgnoreReturnValue

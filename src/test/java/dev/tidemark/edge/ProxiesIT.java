@@ -13,16 +13,13 @@ import dev.tidemark.client.NewEvent;
 import dev.tidemark.client.TidemarkClient;
 import dev.tidemark.client.TidemarkException;
 import dev.tidemark.http.RawClient;
-import dev.tidemark.livelog.RedisProcess;
-import dev.tidemark.server.Server;
-import dev.tidemark.server.config.Configuration;
-import dev.tidemark.server.config.ConfigurationLoader;
 import dev.tidemark.support.SelfSigned;
+import dev.tidemark.support.ServerProcess;
 import dev.tidemark.support.Waiting;
 import dev.tidemark.support.browser.BrowserPage;
 import dev.tidemark.support.build.TestJvms;
 import dev.tidemark.support.client.DurableAt;
-import dev.tidemark.support.cluster.Patience;
+import dev.tidemark.support.cluster.LocalCluster;
 import java.io.IOException;
 import java.net.URI;
 import java.net.http.HttpRequest;
@@ -32,7 +29,6 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Base64;
 import java.util.Collections;
-import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.AfterAll;
@@ -46,50 +42,32 @@ import org.junit.jupiter.api.io.TempDir;
 @Timeout(Waiting.TEST_DEADLINE_S)
 class ProxiesIT {
     private static final String PAGE = "http://page.example";
-    private static final List<Server> NODES = new ArrayList<>();
+    private static final List<ServerProcess> NODES = new ArrayList<>();
 
     @TempDir
     static Path dir;
 
-    private static RedisProcess redis;
+    private static LocalCluster cluster;
     private static String token;
 
     @BeforeAll
     static void start() throws Exception {
-        redis = RedisProcess.start();
+        cluster = LocalCluster.of(dir, 2)
+                .with(Map.of(
+                        "TIDEMARK_HTTP_ALLOWED_ORIGINS",
+                        PAGE,
+                        "TIDEMARK_AUTH_TOKENS_FILE",
+                        dir.resolve("tokens.yaml").toString()));
         token = new TokensFile(dir.resolve("tokens.yaml"))
                 .create("admin", new Rights(List.of(), List.of(), true, false), Long.MAX_VALUE);
-        NODES.add(node("first"));
-        NODES.add(node("second"));
+        NODES.add(cluster.node("first"));
+        NODES.add(cluster.node("second"));
         await().until(() -> ask(1, "GET /metrics", basic(token)).text().contains("\ntidemark_cluster_shards 1"));
     }
 
     @AfterAll
     static void stop() {
-        NODES.forEach(Server::stop);
-        redis.close();
-    }
-
-    private static Server node(String name) throws IOException {
-        Map<String, String> settings = new HashMap<>();
-        settings.put("TIDEMARK_DATA", dir.resolve(name).toString());
-        settings.put("TIDEMARK_HTTP_PORT", "0");
-        settings.put("TIDEMARK_HTTP_ALLOWED_ORIGINS", PAGE);
-        settings.put("TIDEMARK_AUTH_TOKENS_FILE", dir.resolve("tokens.yaml").toString());
-        settings.put("TIDEMARK_REDIS_URL", "redis://127.0.0.1:" + redis.port());
-        settings.put("TIDEMARK_REDIS_ALLOW_VOLATILE", "true");
-        settings.put(
-                "TIDEMARK_TIER_URL",
-                Files.createDirectories(dir.resolve("tier")).toUri().toString());
-        settings.put("TIDEMARK_CLUSTER_NAME", "proxied");
-        settings.put(Patience.SETTING, Patience.LONG);
-        settings.put("TIDEMARK_CLUSTER_NODE", name);
-        settings.put("TIDEMARK_CLUSTER_SHARDS", "2");
-        settings.put("TIDEMARK_CLUSTER_SECRET", "0123456789abcdef0123456789abcdef");
-        String listen = "127.0.0.1:" + TestJvms.freePort();
-        settings.put("TIDEMARK_CLUSTER_LISTEN", listen);
-        settings.put("TIDEMARK_CLUSTER_URL", "http://" + listen);
-        return Server.start(ConfigurationLoader.load(null, settings, Map.of(), Configuration.Start.NORMAL));
+        cluster.close();
     }
 
     private static String address(int node) {

@@ -3,16 +3,15 @@ package dev.tidemark.edge;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import dev.tidemark.livelog.RedisProcess;
 import dev.tidemark.support.ServerProcess;
 import dev.tidemark.support.Waiting;
 import dev.tidemark.support.build.TestJvms;
 import dev.tidemark.support.client.Api;
 import dev.tidemark.support.client.GroupAt;
+import dev.tidemark.support.cluster.LocalCluster;
 import java.io.IOException;
 import java.net.URI;
 import java.net.http.HttpRequest;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -31,10 +30,10 @@ import java.util.stream.IntStream;
 final class SmallHeap implements AutoCloseable {
     final List<ServerProcess> nodes = new ArrayList<>();
     final List<Integer> respPorts = new ArrayList<>();
-    private final RedisProcess redis;
+    private final LocalCluster cluster;
 
     SmallHeap(Path dir, int count) throws IOException {
-        redis = count == 1 ? null : RedisProcess.start();
+        cluster = count == 1 ? null : LocalCluster.of(dir, count).deadAfter("20s");
         for (int i = 0; i < count; i++) {
             respPorts.add(TestJvms.freePort());
             Map<String, String> settings = new HashMap<>(Map.of(
@@ -46,24 +45,8 @@ final class SmallHeap implements AutoCloseable {
                     "1",
                     "TIDEMARK_STREAMS_DEFAULTS_TAIL_CAPACITY",
                     "1"));
-            if (redis != null) {
-                settings.putAll(Map.of(
-                        "TIDEMARK_CLUSTER_NAME",
-                        "small",
-                        "TIDEMARK_CLUSTER_SHARDS",
-                        "" + count,
-                        "TIDEMARK_CLUSTER_DEAD_AFTER",
-                        "20s",
-                        "TIDEMARK_CLUSTER_SECRET",
-                        "the-secret-of-the-nodes-with-small-heaps",
-                        "TIDEMARK_CLUSTER_LISTEN",
-                        "127.0.0.1:" + TestJvms.freePort(),
-                        "TIDEMARK_REDIS_URL",
-                        "redis://127.0.0.1:" + redis.port(),
-                        "TIDEMARK_REDIS_REPLICAS",
-                        "0",
-                        "TIDEMARK_TIER_URL",
-                        Files.createDirectories(dir.resolve("tier")).toUri().toString()));
+            if (cluster != null) {
+                settings.putAll(cluster.settings("node-" + i));
             }
             nodes.add(ServerProcess.startJvm(dir.resolve("node-" + i), settings, List.of("-Xmx256m")));
         }
@@ -159,8 +142,8 @@ final class SmallHeap implements AutoCloseable {
     @Override
     public void close() {
         nodes.forEach(ServerProcess::close);
-        if (redis != null) {
-            redis.close();
+        if (cluster != null) {
+            cluster.close();
         }
     }
 }

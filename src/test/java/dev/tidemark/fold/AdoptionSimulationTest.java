@@ -6,7 +6,7 @@ import dev.tidemark.event.id.Position;
 import dev.tidemark.fold.WrongTakeIn.Fault;
 import dev.tidemark.stream.LiveStream;
 import dev.tidemark.stream.TakeIn;
-import dev.tidemark.support.build.Slow;
+import dev.tidemark.support.build.PlantedBug;
 import io.vertx.core.Future;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
@@ -24,7 +24,7 @@ class AdoptionSimulationTest {
     }
 
     @Test
-    @Slow
+    @PlantedBug
     void aTrimThatDoesntWaitForTheFoldIsFound() {
         Simulation.assertFound("a trim that doesn't wait for the fold", seed -> new AdoptionSimulation(seed) {
             @Override
@@ -36,25 +36,25 @@ class AdoptionSimulationTest {
     }
 
     @Test
-    @Slow
+    @PlantedBug
     void aBeginningThatIsForgottenIsFound() {
         assertFound(Fault.FORGETS_ITS_BEGINNING, "no gap has");
     }
 
     @Test
-    @Slow
+    @PlantedBug
     void aKeyThatWentUnreadAndUntoldIsFound() {
         assertFound(Fault.FORGETS_A_KEY, "a key that a rule saw");
     }
 
     @Test
-    @Slow
+    @PlantedBug
     void aLossAtTheEndThatWaitsForAnEntryIsFound() {
         assertFound(Fault.WAITS_FOR_AN_ENTRY, ", at the end");
     }
 
     @Test
-    @Slow
+    @PlantedBug
     void aDeletedEntryThatIsToldElsewhereIsFound() {
         assertFound(Fault.TELLS_TOO_FAR_ON, ", before an event");
     }
@@ -69,7 +69,7 @@ class AdoptionSimulationTest {
     }
 
     @Test
-    @Slow
+    @PlantedBug
     void aLossThatTheArchiveKeepsToItselfIsFound() {
         Simulation.assertFound("an archived loss that isn't told", seed -> new AdoptionSimulation(seed) {
             @Override

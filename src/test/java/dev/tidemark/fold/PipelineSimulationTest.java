@@ -15,7 +15,7 @@ import dev.tidemark.shard.PortMutants;
 import dev.tidemark.shard.recovery.RecoveryMutant;
 import dev.tidemark.stream.LiveStream;
 import dev.tidemark.stream.SafeMark;
-import dev.tidemark.support.build.Slow;
+import dev.tidemark.support.build.PlantedBug;
 import io.vertx.core.Future;
 import java.lang.reflect.Proxy;
 import java.util.List;
@@ -52,7 +52,7 @@ class PipelineSimulationTest {
 
     @Test
     @Tag("F11")
-    @Slow
+    @PlantedBug
     void aTrimBeforeTheFoldIsFound() {
         Simulation.assertFound("a trim that doesn't heed W", seed -> new PipelineSimulation(seed) {
             @Override
@@ -70,14 +70,14 @@ class PipelineSimulationTest {
     }
 
     @Test
-    @Slow
+    @PlantedBug
     void aReadThatLeavesOutEventsWhichBecameFinalMeanwhileIsFound() {
         Simulation.assertFoundSoon(
                 "a read that ends early", "is complete without", seed -> with(seed, Fault.ENDS_EARLY));
     }
 
     @Test
-    @Slow
+    @PlantedBug
     void aReadThatNeverEndsIsFound() {
         Simulation.assertFoundSoon("an endless read", "empty pages", seed -> with(seed, Fault.NEVER_ENDS));
     }
@@ -92,7 +92,7 @@ class PipelineSimulationTest {
     }
 
     @Test
-    @Slow
+    @PlantedBug
     void aTrimOfEventsThatTheTierLacksIsFound() {
         Simulation.assertFound("a trim that heeds W only", seed -> new PipelineSimulation(seed) {
             @Override
@@ -104,7 +104,7 @@ class PipelineSimulationTest {
 
     @Test
     @Tag("F15")
-    @Slow
+    @PlantedBug
     void aMissingFenceIsFound() {
         Simulation.assertFound("no fence", seed -> {
             PipelineSimulation simulation = new PipelineSimulation(seed);
@@ -114,13 +114,13 @@ class PipelineSimulationTest {
     }
 
     @Test
-    @Slow
+    @PlantedBug
     void aPackUnderItsFirstIdIsFound() {
         Simulation.assertFoundSoon("a pack under its first id", "", seed -> with(seed, Bug.UNDER_FIRST_ID));
     }
 
     @Test
-    @Slow
+    @PlantedBug
     void aPackAroundAForeignEntryIsFound() {
         Simulation.assertFound("a pack without its guard entry", seed -> with(seed, Bug.NO_GUARD));
     }
@@ -132,7 +132,7 @@ class PipelineSimulationTest {
     }
 
     @Test
-    @Slow
+    @PlantedBug
     void aTrimOfAPackThatReachesAboveWIsFound() {
         Simulation.assertFoundSoon(
                 "a trim inside a pack above W", "isn't forced", seed -> new PipelineSimulation(seed) {
@@ -154,7 +154,7 @@ class PipelineSimulationTest {
     }
 
     @Test
-    @Slow
+    @PlantedBug
     void aClockThatIsBelievedWhateverItSaysIsFound() {
         Simulation.assertFound("a clock that is believed at once", seed -> {
             PipelineSimulation simulation = new PipelineSimulation(seed);
@@ -164,7 +164,7 @@ class PipelineSimulationTest {
     }
 
     @Test
-    @Slow
+    @PlantedBug
     void anErrorThatIsTakenForDataIsFound() {
         Simulation.assertFound("an error read as an empty range", seed -> {
             PipelineSimulation simulation = new PipelineSimulation(seed);
@@ -174,7 +174,7 @@ class PipelineSimulationTest {
     }
 
     @Test
-    @Slow
+    @PlantedBug
     void anAcknowledgementThatIsNotWrittenDownIsFound() {
         Simulation.assertFound("an older Redis that nobody notices", seed -> {
             PipelineSimulation simulation = new PipelineSimulation(seed);
@@ -191,7 +191,7 @@ class PipelineSimulationTest {
                 "TAKES_A_KILL_FOR_A_STOP",
                 "GOES_ON_AT_THE_CLOCK"
             })
-    @Slow
+    @PlantedBug
     void aBugInTheRecoveryIsFound(RecoveryMutant mutant) {
         Simulation.assertFoundSoon(mutant.toString(), "", seed -> {
             PipelineSimulation simulation = new PipelineSimulation(seed);
@@ -201,7 +201,7 @@ class PipelineSimulationTest {
     }
 
     @Test
-    @Slow
+    @PlantedBug
     void aHandOverThatDoesNotWaitForAppendsIsFound() {
         Simulation.assertFoundSoon("a hand-over with appends under way", "", seed -> {
             PipelineSimulation simulation = new PipelineSimulation(seed);
@@ -214,7 +214,7 @@ class PipelineSimulationTest {
     }
 
     @Test
-    @Slow
+    @PlantedBug
     void aHandOverThatLeavesItsNoteDespiteALossAtTheEndIsFound() {
         Simulation.assertFoundSoon("a note despite a loss at the end", "ends with a loss", seed -> {
             PipelineSimulation simulation = new PipelineSimulation(seed);
@@ -226,7 +226,7 @@ class PipelineSimulationTest {
     }
 
     @Test
-    @Slow
+    @PlantedBug
     void aReadThatStartsBehindALossIsFound() {
         Simulation.assertFound(
                 "a loss at the beginning that isn't told",
@@ -234,7 +234,7 @@ class PipelineSimulationTest {
     }
 
     @Test
-    @Slow
+    @PlantedBug
     void aGapThatBeginsTooLowIsFound() {
         Simulation.assertFound(
                 "a gap that has events which the reader was given",
@@ -261,7 +261,7 @@ class PipelineSimulationTest {
     }
 
     @Test
-    @Slow
+    @PlantedBug
     void aLossOfFilesThatNobodyIsToldOfIsFound() {
         Simulation.assertFound("a loss of files that isn't told", seed -> new PipelineSimulation(seed) {
             @Override
@@ -278,7 +278,7 @@ class PipelineSimulationTest {
     }
 
     @Test
-    @Slow
+    @PlantedBug
     void anArchiveThatIsTakenForGrantedIsFound() {
         Simulation.assertFound("an archive that isn't proven", seed -> new PipelineSimulation(seed) {
             @Override
@@ -299,7 +299,7 @@ class PipelineSimulationTest {
     }
 
     @Test
-    @Slow
+    @PlantedBug
     void filesThatArePrunedBeforeTheyAreAccountedForAreFound() {
         // Only about one seed in 300 meets this case.
         Simulation.assertFound(
@@ -312,7 +312,7 @@ class PipelineSimulationTest {
     }
 
     @Test
-    @Slow
+    @PlantedBug
     void aPruneOfTheNewestFileIsFound() {
         Simulation.assertFound("a prune of the newest file", seed -> {
             PipelineSimulation simulation = new PipelineSimulation(seed);
@@ -322,7 +322,7 @@ class PipelineSimulationTest {
     }
 
     @Test
-    @Slow
+    @PlantedBug
     void prunedEventsThatNobodyIsToldOfAreFound() {
         Simulation.assertFound("pruned events that readers skip", seed -> new PipelineSimulation(seed) {
             @Override

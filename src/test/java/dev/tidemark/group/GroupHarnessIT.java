@@ -9,9 +9,7 @@ import dev.tidemark.support.ServerProcess;
 import dev.tidemark.support.Waiting;
 import dev.tidemark.support.client.Api;
 import dev.tidemark.support.client.GroupAt;
-import dev.tidemark.support.cluster.ClusterRedis;
 import dev.tidemark.support.cluster.LocalCluster;
-import dev.tidemark.support.cluster.NodeNetwork;
 import dev.tidemark.support.cluster.NodeProcess;
 import dev.tidemark.support.load.Ledger;
 import io.vertx.core.json.JsonObject;
@@ -92,10 +90,9 @@ class GroupHarnessIT {
 
     @Test
     void nodesAreKilled() throws IOException {
-        NodeNetwork network = NodeNetwork.ofLoopback();
         Ledger logs = new Ledger();
         BackedUp backup;
-        try (LocalCluster cluster = new LocalCluster(dir, network, new ClusterRedis.WithSentinel(network.host()))) {
+        try (LocalCluster cluster = LocalCluster.withFailover(dir)) {
             cluster.start();
             String settings = SPREAD > 1 ? "{\"spread\":" + SPREAD + "}" : "{}";
             backup = run("a cluster", cluster::api, settings, () -> killNode(cluster, logs));

@@ -4,15 +4,14 @@ import static dev.tidemark.support.client.GroupCaller.expect;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import dev.tidemark.livelog.RedisProcess;
 import dev.tidemark.resp.RespSocket;
 import dev.tidemark.support.Sample;
 import dev.tidemark.support.ServerProcess;
 import dev.tidemark.support.Waiting;
 import dev.tidemark.support.build.Smoke;
 import dev.tidemark.support.build.TestJvms;
+import dev.tidemark.support.cluster.LocalCluster;
 import java.io.IOException;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.HashMap;
 import java.util.List;
@@ -34,10 +33,9 @@ class OrderKeyIT {
 
     private final Map<ServerProcess, KeyCrew.Address> addresses = new HashMap<>();
 
-    private ServerProcess start(String name, Map<String, String> more) throws IOException {
+    private ServerProcess start(String name) throws IOException {
         int port = TestJvms.freePort();
-        Map<String, String> settings = new HashMap<>(more);
-        settings.putAll(Map.of("TIDEMARK_RESP_PORT", "" + port, "TIDEMARK_RESP_WRITE", "true"));
+        Map<String, String> settings = Map.of("TIDEMARK_RESP_PORT", "" + port, "TIDEMARK_RESP_WRITE", "true");
         ServerProcess server = ServerProcess.start(dir.resolve(name), settings);
         addresses.put(server, new KeyCrew.Address(server.api(), port));
         return server;
@@ -51,7 +49,7 @@ class OrderKeyIT {
     @Test
     @Smoke
     void redisClientsSeeWaitingEventsAsLag() throws IOException {
-        KeyCrew.Address at = addresses.get(start("data", Map.of()));
+        KeyCrew.Address at = addresses.get(start("data"));
         at.api().append("flights", List.of("1", "2", "1", "1"));
         assertEquals(
                 "@",
@@ -85,18 +83,18 @@ class OrderKeyIT {
 
     @Test
     void flightsStayInOrderWhileTheServerIsKilled() throws Exception {
-        ServerProcess first = start("data", Map.of());
+        ServerProcess first = start("data");
         run(first, () -> {
             first.kill();
-            return start("data", Map.of());
+            return start("data");
         });
     }
 
     @Test
     void flightsStayInOrderWhileTheirNodeIsKilled() throws Exception {
-        try (RedisProcess redis = RedisProcess.start()) {
-            ServerProcess owner = node("a", redis);
-            ServerProcess other = node("b", redis);
+        try (LocalCluster cluster = LocalCluster.of(dir, 1)) {
+            ServerProcess owner = node("a", cluster);
+            ServerProcess other = node("b", cluster);
             run(other, () -> {
                 assertEquals(
                         owner.url(),
@@ -112,24 +110,12 @@ class OrderKeyIT {
         }
     }
 
-    private ServerProcess node(String name, RedisProcess redis) throws IOException {
-        return start(
-                name,
-                Map.of(
-                        "TIDEMARK_CLUSTER_NAME",
-                        "keys",
-                        "TIDEMARK_CLUSTER_SHARDS",
-                        "1",
-                        "TIDEMARK_CLUSTER_SECRET",
-                        "the-secret-of-the-nodes-with-keys",
-                        "TIDEMARK_CLUSTER_LISTEN",
-                        "127.0.0.1:" + TestJvms.freePort(),
-                        "TIDEMARK_REDIS_URL",
-                        "redis://127.0.0.1:" + redis.port(),
-                        "TIDEMARK_REDIS_REPLICAS",
-                        "0",
-                        "TIDEMARK_TIER_URL",
-                        Files.createDirectories(dir.resolve("tier")).toUri().toString()));
+    private ServerProcess node(String name, LocalCluster cluster) {
+        int port = TestJvms.freePort();
+        ServerProcess node = cluster.with(Map.of("TIDEMARK_RESP_PORT", "" + port, "TIDEMARK_RESP_WRITE", "true"))
+                .node(name);
+        addresses.put(node, new KeyCrew.Address(node.api(), port));
+        return node;
     }
 
     /** @param kill gives the server that the workers use afterwards */

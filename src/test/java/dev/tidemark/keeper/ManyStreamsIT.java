@@ -8,6 +8,7 @@ import dev.tidemark.support.ServerProcess;
 import dev.tidemark.support.Speed;
 import dev.tidemark.support.Waiting;
 import dev.tidemark.support.client.Api;
+import dev.tidemark.support.jvm.FreshJvms;
 import io.vertx.core.json.JsonObject;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -35,6 +36,7 @@ import org.junit.jupiter.api.io.TempDir;
  * One stream a device: many streams with little in each. {@code -Dtidemark.streams=10000} is the size that the design names, and then
  * its times are held; the build takes fewer, and has other things to do meanwhile.
  */
+@FreshJvms
 class ManyStreamsIT {
     private static final int STREAMS = Integer.getInteger("tidemark.streams", 1_000);
     private static final int EVENTS = 20;

@@ -95,6 +95,7 @@ class WindowIT {
                             .put("s", "{\"stripes\":4,\"acceptance_window\":\"10m\",\"late\":\"refuse\"}")
                             .status());
             assertEquals(201, killed.api().append("s", List.of("0")).status());
+            killed.killWithRedis();
         }
         try (ServerProcess server = ServerProcess.start(folder)) {
             List<String> sent = IntStream.range(0, 12).mapToObj(String::valueOf).toList();

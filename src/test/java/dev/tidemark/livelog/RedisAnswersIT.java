@@ -360,13 +360,7 @@ final class RedisAnswersIT {
     @Tag("R40")
     void aBusyRedisRefusesForNow() throws InterruptedException {
         List<String> ended = new java.util.concurrent.CopyOnWriteArrayList<>();
-        Thread busy = new Thread(() -> {
-            try (RedisProbe probe = redis.probe()) {
-                ended.addAll(probe.ask("EVAL", "while true do end", "0"));
-            } catch (java.io.IOException timeout) {
-                ended.add("timed out, and so it must have been killed");
-            }
-        });
+        Thread busy = new Thread(() -> ended.addAll(redis.ask("EVAL", "while true do end", "0")));
         busy.start();
         Waiting.ms(300);
         assertEquals(Kind.NOT_NOW, kindOf(append(events(1, 3))));

@@ -6,10 +6,9 @@ import dev.tidemark.livelog.process.RedisBinary;
 import dev.tidemark.livelog.redis.RedisAddress;
 import dev.tidemark.support.Waiting;
 import dev.tidemark.support.build.TestJvms;
+import dev.tidemark.support.client.PlainRedis;
 import java.io.IOException;
 import java.io.UncheckedIOException;
-import java.net.InetAddress;
-import java.net.InetSocketAddress;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -125,29 +124,17 @@ public final class RedisProcess implements AutoCloseable {
     }
 
     private void awaitReady() throws IOException {
-        for (int i = 0; i < 500 && process.isAlive(); i++) {
-            try (RedisProbe probe = probe()) {
-                String answer = probe.ask("PING").toString();
+        for (long untilNs = Waiting.deadlineNs(); process.isAlive() && System.nanoTime() < untilNs; Waiting.ms(5)) {
+            try {
+                String answer = ask("PING").toString();
                 if (answer.contains("PONG") || answer.contains("NOAUTH")) {
                     return;
                 }
-            } catch (IOException notYet) {
-                pause();
+            } catch (UncheckedIOException notYet) {
+                continue;
             }
         }
         throw new IOException("Redis doesn't start: " + Files.readString(directory.resolve("out")));
-    }
-
-    RedisProbe probe() throws IOException {
-        return new RedisProbe(new InetSocketAddress(InetAddress.getLoopbackAddress(), port));
-    }
-
-    private static void pause() {
-        try {
-            Waiting.interruptibly(10);
-        } catch (InterruptedException e) {
-            throw new AssertionError(e);
-        }
     }
 
     public int port() {
@@ -169,10 +156,8 @@ public final class RedisProcess implements AutoCloseable {
     /** Sends a command on a connection of its own; parts of the answer as text, an error begins with a minus. */
     @CanIgnoreReturnValue
     public List<String> ask(String... command) {
-        try (RedisProbe probe = probe()) {
-            return probe.ask(command);
-        } catch (IOException e) {
-            throw new UncheckedIOException(e);
+        try (PlainRedis redis = PlainRedis.at(port)) {
+            return redis.ask(command);
         }
     }
 

@@ -8,9 +8,7 @@ import dev.tidemark.support.Waiting;
 import dev.tidemark.support.client.Api;
 import dev.tidemark.support.client.Crowd;
 import dev.tidemark.support.client.FollowConnection;
-import dev.tidemark.support.cluster.ClusterRedis;
 import dev.tidemark.support.cluster.LocalCluster;
-import dev.tidemark.support.cluster.NodeNetwork;
 import dev.tidemark.support.cluster.NodeProcess;
 import dev.tidemark.support.load.Ledger;
 import io.vertx.core.json.JsonObject;
@@ -54,8 +52,7 @@ class RelayIT {
 
     @Test
     void nobodyIsDisconnectedOrMissesAnythingWhenOwnersChange() throws Exception {
-        NodeNetwork network = NodeNetwork.ofLoopback();
-        try (LocalCluster cluster = new LocalCluster(dir, network, new ClusterRedis.WithSentinel(network.host()))) {
+        try (LocalCluster cluster = LocalCluster.withFailover(dir)) {
             cluster.start();
             assertEquals(
                     201, cluster.api().put(OTHERS.get(0), "{\"stripes\":3}").status());

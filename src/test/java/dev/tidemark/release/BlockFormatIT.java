@@ -147,6 +147,7 @@ class BlockFormatIT extends FormatSample {
                 Release.append(server.api(), stream, "1", "Idempotency-Key", "last");
             }
             answers.put("killed", whenFinal(server.api(), 902));
+            server.killWithRedis();
         }
         return answers;
     }

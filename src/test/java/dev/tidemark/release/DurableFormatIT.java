@@ -98,6 +98,7 @@ class DurableFormatIT extends FormatSample {
                     .post(DurableAt.JSON, body, "Stream-Seq", "b")
                     .expect(204));
             answers.put("killed", answers(server));
+            server.killWithRedis();
         }
         return answers;
     }

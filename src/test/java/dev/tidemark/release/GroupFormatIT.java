@@ -91,6 +91,7 @@ class GroupFormatIT extends FormatSample {
             assertEquals(List.of(4, 5), group(server.api(), "billing").settle("ack", 2));
             assertEquals(List.of(4), group(server.api(), "even").settle("release", 1));
             answers.put("killed", groups(server.api()));
+            server.killWithRedis();
         }
         return answers;
     }

@@ -90,6 +90,7 @@ class LifetimeFormatIT extends FormatSample {
         }
         try (ServerProcess server = ServerProcess.start(into.resolve("data"), settings)) {
             answers.put("last", finished(server, "last"));
+            server.killWithRedis();
         }
         return answers;
     }

@@ -61,11 +61,13 @@ class OlderDataIT {
         try (ServerProcess server = start("8KiB", 100)) {
             goOn(server.api(), events);
             assertEquals(StoredFormat.SHARED_QUEUE, format());
+            server.killWithRedis();
         }
         for (int laterSeconds : List.of(200, 300)) {
             try (ServerProcess server = start("auto", laterSeconds)) {
                 NewerFormatContract.SOON.until(() -> format() == StoredFormat.PIECES);
                 goOn(server.api(), events);
+                server.killWithRedis();
             }
         }
     }

@@ -84,6 +84,7 @@ class OrderKeyFormatIT extends FormatSample {
         try (ServerProcess server = ServerProcess.start(into.resolve("data"), settings)) {
             assertEquals(List.of(2, 3), group(server).settle("ack", 2));
             answers.put("killed", group(server).state());
+            server.killWithRedis();
         }
         return answers;
     }

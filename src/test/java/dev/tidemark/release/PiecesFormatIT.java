@@ -183,6 +183,7 @@ class PiecesFormatIT extends FormatSample {
         try (ServerProcess server = ServerProcess.start(into.resolve("data"), settings)) {
             assertEquals(201, server.api().append("based", List.of("5")).status());
             answers.put("killed", answers(server.api()));
+            server.killWithRedis();
         }
         return answers;
     }

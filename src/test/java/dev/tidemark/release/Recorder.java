@@ -91,6 +91,7 @@ final class Recorder {
             Trees.copy(work.resolve("tier"), work.resolve("stopped-tier"));
             try (ServerProcess server = ServerProcess.start(work.resolve("data"), settings, flags)) {
                 recorded.put("killed", leaveUnfolded(server.api()));
+                server.killWithRedis();
             }
         }
     }
@@ -190,6 +191,7 @@ final class Recorder {
             fill(node.api());
             foldAll(node.api());
             recorded.put("cluster", leaveUnfolded(node.api()));
+            node.kill();
         }
         Trees.delete(data);
     }

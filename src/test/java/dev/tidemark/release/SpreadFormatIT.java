@@ -67,7 +67,9 @@ class SpreadFormatIT extends FormatSample {
             }
             NewerFormatContract.SOON.until(
                     () -> api.events("/v1/streams/sorted/events?view=sealed").size() == 8);
-            return JsonObject.of("streams", Release.streams(api));
+            JsonObject answers = JsonObject.of("streams", Release.streams(api));
+            node.kill();
+            return answers;
         }
     }
 }

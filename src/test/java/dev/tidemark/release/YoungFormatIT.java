@@ -92,6 +92,7 @@ class YoungFormatIT extends FormatSample {
         try (ServerProcess server = ServerProcess.start(into.resolve("data"), settings)) {
             assertEquals(201, server.api().append("last", List.of("1")).status());
             answers.put("last", events(server.api(), "last"));
+            server.killWithRedis();
         }
         return answers;
     }

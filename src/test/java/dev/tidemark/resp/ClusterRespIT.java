@@ -6,21 +6,19 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import dev.tidemark.event.id.EventId;
 import dev.tidemark.event.id.Position;
 import dev.tidemark.event.id.StreamName;
-import dev.tidemark.livelog.RedisProcess;
 import dev.tidemark.remote.Shards;
 import dev.tidemark.support.ServerProcess;
 import dev.tidemark.support.Waiting;
 import dev.tidemark.support.build.TestJvms;
 import dev.tidemark.support.client.Api;
+import dev.tidemark.support.cluster.LocalCluster;
 import java.io.IOException;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Collections;
-import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -49,21 +47,19 @@ class ClusterRespIT {
     @TempDir
     static Path dir;
 
-    private static RedisProcess redis;
+    private static LocalCluster cluster;
     private static final List<ServerProcess> NODES = new ArrayList<>();
     private static final List<Integer> PORTS = new ArrayList<>();
 
     @BeforeAll
     static void start() throws Exception {
-        redis = RedisProcess.start("--appendonly", "yes", "--appendfsync", "always");
-        NODES.add(launch("first"));
-        NODES.add(launch("second"));
-        NODES.forEach(ServerProcess::awaitReady);
-        Waiting.await()
-                .until(() -> NODES.stream()
-                        .map(node -> node.api().get("/metrics").text())
-                        .allMatch(text -> text.contains("\ntidemark_cluster_shards 1")
-                                && text.contains("\ntidemark_cluster_shards_away 0")));
+        cluster = LocalCluster.of(dir, 2).with(Map.of("TIDEMARK_RESP_WRITE", "true", "TIDEMARK_RESP_EXPIRE", "apply"));
+        for (String name : List.of("first", "second")) {
+            int port = TestJvms.freePort();
+            PORTS.add(port);
+            NODES.add(cluster.with(Map.of("TIDEMARK_RESP_PORT", "" + port)).node(name));
+        }
+        cluster.awaitBalance();
         assertEquals(1, Shards.home(new StreamName("a"), 2) + Shards.home(new StreamName("b"), 2));
         HttpResponse<String> created = HttpClient.newHttpClient()
                 .send(
@@ -80,29 +76,9 @@ class ClusterRespIT {
         }
     }
 
-    private static ServerProcess launch(String name) throws IOException {
-        PORTS.add(TestJvms.freePort());
-        Map<String, String> settings = new HashMap<>();
-        settings.put("TIDEMARK_CLUSTER_NAME", "resp");
-        settings.put("TIDEMARK_CLUSTER_NODE", name);
-        settings.put("TIDEMARK_CLUSTER_SHARDS", "2");
-        settings.put("TIDEMARK_CLUSTER_SECRET", "the-secret-of-the-nodes-with-ports");
-        settings.put("TIDEMARK_CLUSTER_LISTEN", "127.0.0.1:" + TestJvms.freePort());
-        settings.put("TIDEMARK_RESP_PORT", PORTS.get(PORTS.size() - 1).toString());
-        settings.put("TIDEMARK_RESP_WRITE", "true");
-        settings.put("TIDEMARK_RESP_EXPIRE", "apply");
-        settings.put("TIDEMARK_REDIS_URL", "redis://127.0.0.1:" + redis.port());
-        settings.put("TIDEMARK_REDIS_REPLICAS", "0");
-        settings.put(
-                "TIDEMARK_TIER_URL",
-                Files.createDirectories(dir.resolve("tier")).toUri().toString());
-        return ServerProcess.launch(dir.resolve(name), settings, List.of());
-    }
-
     @AfterAll
     static void stop() {
-        NODES.forEach(ServerProcess::close);
-        redis.close();
+        cluster.close();
     }
 
     private static Api api() {

@@ -9,6 +9,7 @@ import dev.tidemark.support.Speed;
 import dev.tidemark.support.client.Api;
 import dev.tidemark.support.client.Crowd;
 import dev.tidemark.support.client.Follower;
+import dev.tidemark.support.jvm.FreshJvms;
 import io.vertx.core.json.JsonObject;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -28,6 +29,7 @@ import org.junit.jupiter.api.io.TempDir;
 /** SIGTERM under load, with many followers, some of whom are frozen: they never read, nor answer a close. */
 @Tag("R50")
 @Tag("failure-12")
+@FreshJvms
 class ShutdownIT {
     private static final int FOLLOWERS = 200;
     private static final int FROZEN = 5;

@@ -12,9 +12,7 @@ import dev.tidemark.support.Command;
 import dev.tidemark.support.ServerProcess;
 import dev.tidemark.support.Waiting;
 import dev.tidemark.support.client.Api;
-import dev.tidemark.support.cluster.ClusterRedis;
 import dev.tidemark.support.cluster.LocalCluster;
-import dev.tidemark.support.cluster.NodeNetwork;
 import dev.tidemark.support.cluster.NodeProcess;
 import dev.tidemark.support.load.Ledger;
 import io.vertx.core.json.JsonObject;
@@ -51,8 +49,7 @@ class SpreadArchiveIT {
 
     @BeforeAll
     static void start() throws IOException {
-        NodeNetwork network = NodeNetwork.ofLoopback();
-        cluster = new LocalCluster(dir, network, new ClusterRedis.WithSentinel(network.host()));
+        cluster = LocalCluster.withFailover(dir);
         cluster.start();
         against("streams", "create", ORDERS, "spread=3", "roll=hourly").succeeded();
         appendRound(ORDERS, 0);

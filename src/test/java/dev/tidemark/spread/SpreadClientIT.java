@@ -14,13 +14,12 @@ import dev.tidemark.client.Tail;
 import dev.tidemark.client.TidemarkClient;
 import dev.tidemark.client.TidemarkException;
 import dev.tidemark.event.id.EventId;
-import dev.tidemark.livelog.RedisProcess;
 import dev.tidemark.support.Command;
 import dev.tidemark.support.ServerProcess;
 import dev.tidemark.support.Signals;
 import dev.tidemark.support.Waiting;
-import dev.tidemark.support.build.TestJvms;
 import dev.tidemark.support.client.Api;
+import dev.tidemark.support.cluster.LocalCluster;
 import java.io.IOException;
 import java.net.Proxy;
 import java.net.ProxySelector;
@@ -28,10 +27,8 @@ import java.net.SocketAddress;
 import java.net.URI;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
-import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
@@ -53,7 +50,7 @@ class SpreadClientIT {
     @TempDir
     static Path dir;
 
-    private static RedisProcess redis;
+    private static LocalCluster cluster;
     private static final List<ServerProcess> NODES = new ArrayList<>();
 
     /** The requests of the clients that {@link #client} makes. */
@@ -61,34 +58,13 @@ class SpreadClientIT {
 
     @BeforeAll
     static void start() throws IOException {
-        redis = RedisProcess.start("--appendonly", "yes", "--appendfsync", "always");
-        for (int node = 0; node < 3; node++) {
-            Map<String, String> settings = new HashMap<>();
-            settings.put("TIDEMARK_CLUSTER_NAME", "direct");
-            settings.put("TIDEMARK_CLUSTER_SHARDS", Integer.toString(SHARDS));
-            settings.put("TIDEMARK_CLUSTER_SECRET", "the-secret-of-the-nodes-with-members");
-            settings.put("TIDEMARK_CLUSTER_LISTEN", "127.0.0.1:" + TestJvms.freePort());
-            settings.put("TIDEMARK_CLUSTER_DEAD_AFTER", "60s");
-            settings.put("TIDEMARK_TAIL_TIMEOUT", "3s");
-            settings.put("TIDEMARK_REDIS_URL", "redis://127.0.0.1:" + redis.port());
-            settings.put("TIDEMARK_REDIS_REPLICAS", "0");
-            settings.put(
-                    "TIDEMARK_TIER_URL",
-                    Files.createDirectories(dir.resolve("tier")).toUri().toString());
-            NODES.add(ServerProcess.launch(dir.resolve("node-" + node), settings, List.of()));
-        }
-        NODES.forEach(ServerProcess::awaitReady);
-        Waiting.await()
-                .until(() -> NODES.stream()
-                        .map(node -> node.api().get("/metrics").text())
-                        .allMatch(metrics -> (int) Api.figure(metrics, "tidemark_cluster_shards") == SHARDS / 3
-                                && (int) Api.figure(metrics, "tidemark_cluster_shards_away") == 0));
+        cluster = LocalCluster.of(dir, SHARDS).deadAfter("60s").with(Map.of("TIDEMARK_TAIL_TIMEOUT", "3s"));
+        NODES.addAll(cluster.start(3));
     }
 
     @AfterAll
     static void stop() {
-        NODES.forEach(ServerProcess::close);
-        redis.close();
+        cluster.close();
     }
 
     private static Api api() {

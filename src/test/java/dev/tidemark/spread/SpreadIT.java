@@ -8,24 +8,21 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import dev.tidemark.event.id.Cursor;
 import dev.tidemark.event.id.EventId;
 import dev.tidemark.event.id.Position;
-import dev.tidemark.livelog.RedisProcess;
 import dev.tidemark.support.ServerProcess;
 import dev.tidemark.support.Signals;
 import dev.tidemark.support.Waiting;
 import dev.tidemark.support.build.Smoke;
-import dev.tidemark.support.build.TestJvms;
 import dev.tidemark.support.client.Api;
 import dev.tidemark.support.client.Follower;
+import dev.tidemark.support.cluster.LocalCluster;
 import io.vertx.core.json.JsonObject;
 import java.io.IOException;
 import java.net.http.HttpRequest;
 import java.nio.charset.StandardCharsets;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.Comparator;
-import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
@@ -49,38 +46,18 @@ class SpreadIT {
     @TempDir
     static Path dir;
 
-    private static RedisProcess redis;
+    private static LocalCluster cluster;
     private static final List<ServerProcess> NODES = new ArrayList<>();
 
     @BeforeAll
     static void start() throws IOException {
-        redis = RedisProcess.start("--appendonly", "yes", "--appendfsync", "always");
-        for (int node = 0; node < 3; node++) {
-            Map<String, String> settings = new HashMap<>();
-            settings.put("TIDEMARK_CLUSTER_NAME", "spread");
-            settings.put("TIDEMARK_CLUSTER_SHARDS", Integer.toString(SHARDS));
-            settings.put("TIDEMARK_CLUSTER_SECRET", "the-secret-of-the-nodes-with-members");
-            settings.put("TIDEMARK_CLUSTER_LISTEN", "127.0.0.1:" + TestJvms.freePort());
-            settings.put("TIDEMARK_CLUSTER_DEAD_AFTER", "60s");
-            settings.put("TIDEMARK_TAIL_TIMEOUT", "3s");
-            settings.put("TIDEMARK_REDIS_URL", "redis://127.0.0.1:" + redis.port());
-            settings.put("TIDEMARK_REDIS_REPLICAS", "0");
-            settings.put(
-                    "TIDEMARK_TIER_URL",
-                    Files.createDirectories(dir.resolve("tier")).toUri().toString());
-            NODES.add(ServerProcess.launch(dir.resolve("node-" + node), settings, List.of()));
-        }
-        NODES.forEach(ServerProcess::awaitReady);
-        Waiting.await()
-                .until(() -> NODES.stream()
-                        .allMatch(node -> figure(node.api(), "cluster_shards") == SHARDS / 3
-                                && figure(node.api(), "cluster_shards_away") == 0));
+        cluster = LocalCluster.of(dir, SHARDS).deadAfter("60s").with(Map.of("TIDEMARK_TAIL_TIMEOUT", "3s"));
+        NODES.addAll(cluster.start(3));
     }
 
     @AfterAll
     static void stop() {
-        NODES.forEach(ServerProcess::close);
-        redis.close();
+        cluster.close();
     }
 
     private static Api node(int number) {

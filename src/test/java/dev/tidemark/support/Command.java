@@ -1,7 +1,10 @@
 package dev.tidemark.support;
 
 import dev.tidemark.support.build.TestJvms;
+import dev.tidemark.support.jvm.FreshJvms;
+import dev.tidemark.support.jvm.ReusedJvm;
 import java.io.IOException;
+import java.io.InputStream;
 import java.io.UncheckedIOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
@@ -11,7 +14,7 @@ import java.util.List;
 import java.util.concurrent.TimeUnit;
 
 /**
- * A command of the jar as people give it, in a process of its own.
+ * A command of the jar as people give it, in a process of its own. That is a {@link ReusedJvm} if possible.
  *
  * @param exit its exit code
  * @param out what it printed, byte for byte
@@ -31,16 +34,17 @@ public record Command(int exit, byte[] out, String err) {
         try {
             Path out = Files.createTempFile("tidemark-out", "");
             Path err = Files.createTempFile("tidemark-err", "");
-            Process process = new ProcessBuilder(command(words))
-                    .redirectOutput(out.toFile())
-                    .redirectError(err.toFile())
-                    .start();
+            Process process = start(words, out, err);
             process.getOutputStream().close();
             if (!process.waitFor(Waiting.DEADLINE_S, TimeUnit.SECONDS)) {
                 process.destroyForcibly();
                 throw new IllegalStateException("doesn't end: " + words + ": " + Files.readString(err));
             }
-            Command done = new Command(process.exitValue(), Files.readAllBytes(out), Files.readString(err));
+            String ofTheJvm;
+            try (InputStream rest = process.getInputStream()) {
+                ofTheJvm = new String(rest.readAllBytes(), StandardCharsets.UTF_8);
+            }
+            Command done = new Command(process.exitValue(), Files.readAllBytes(out), Files.readString(err) + ofTheJvm);
             Files.delete(out);
             Files.delete(err);
             return done;
@@ -52,18 +56,36 @@ public record Command(int exit, byte[] out, String err) {
         }
     }
 
+    private static Process start(List<String> words, Path out, Path err) throws IOException {
+        // These leave it to the end of the process to close their connections.
+        boolean staysConnected =
+                words.isEmpty() || List.of("serve", "consume", "tail").contains(words.get(0));
+        return staysConnected || FreshJvms.Scope.isOpen()
+                ? new ProcessBuilder(command(words))
+                        .redirectOutput(out.toFile())
+                        .redirectError(err.toFile())
+                        .start()
+                : ReusedJvm.command(javaWithFlags(), words, out, err);
+    }
+
     /** Words that start the jar with {@code words}. */
     public static List<String> command(List<String> words) {
+        List<String> command = javaWithFlags();
+        command.addAll(List.of("-jar", ServerProcess.jar()));
+        command.addAll(words);
+        return command;
+    }
+
+    private static List<String> javaWithFlags() {
         List<String> command = new ArrayList<>(List.of(ServerProcess.java()));
         command.addAll(SharedClasses.use());
         // The compiler and the collector that bin/tidemark gives to commands.
-        command.addAll(List.of(TestJvms.FIRST_COMPILER, "-XX:CompileThresholdScaling=5", "-XX:+UseSerialGC"));
+        command.addAll(List.of(TestJvms.FIRST_COMPILER, TestJvms.LATE_COMPILING, "-XX:+UseSerialGC"));
         if (Runtime.version().feature() >= 23) {
             // As in bin/tidemark: without this flag, Java warns on standard error.
             command.add("--sun-misc-unsafe-memory-access=allow");
         }
-        command.addAll(List.of("-Xmx128m", "-jar", ServerProcess.jar()));
-        command.addAll(words);
+        command.add("-Xmx128m");
         return command;
     }
 

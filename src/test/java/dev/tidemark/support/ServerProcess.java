@@ -1,8 +1,12 @@
 package dev.tidemark.support;
 
+import dev.tidemark.cli.RepeatedMain;
+import dev.tidemark.support.build.TestDurations;
 import dev.tidemark.support.build.TestJvms;
 import dev.tidemark.support.client.Api;
 import dev.tidemark.support.cluster.Patience;
+import dev.tidemark.support.jvm.FreshJvms;
+import dev.tidemark.support.jvm.ReusedJvm;
 import java.io.BufferedReader;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -23,14 +27,24 @@ import java.util.concurrent.TimeoutException;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
-/** A server as users start it: the jar in a process of its own, with its own child Redis, on a free port. */
+/**
+ * A server as users start it: the jar in a process of its own, with its own child Redis, on a free port. The process is a
+ * {@link ReusedJvm}, unless the test has {@link FreshJvms}, or sets something that holds for a whole process.
+ */
 public final class ServerProcess implements AutoCloseable {
     private static final Pattern READY = Pattern.compile("ready on (https?://\\S+)");
 
     private static final String CHECK_LOOPS = "-ea:dev.tidemark.runtime.BlockingCalls";
 
     /** Exit code of a JVM that has stopped in order because of SIGTERM. */
-    public static final int TERMINATED = 143;
+    public static final int TERMINATED = RepeatedMain.TERMINATED;
+
+    /** Variables that a JVM reads once, or whose effect outlasts a server. */
+    private static final Pattern OF_THE_PROCESS =
+            Pattern.compile("(?!TIDEMARK_).*|TIDEMARK_(LOG_FORMAT|TEST_CLOCK_FILE)");
+
+    /** Time for which {@link #close} waits to save a JVM. */
+    private static final long CLOSE_MS = 4_000;
 
     /** What a healthy server never logs, whatever happens around it. */
     private static final Pattern TROUBLE =
@@ -51,6 +65,7 @@ public final class ServerProcess implements AutoCloseable {
     private final Thread reader;
     private final List<String> log = Collections.synchronizedList(new ArrayList<>());
     private final CompletableFuture<String> ready = new CompletableFuture<>();
+    private volatile boolean closing;
 
     private ServerProcess(Path data, Process process) {
         this.data = data;
@@ -73,15 +88,9 @@ public final class ServerProcess implements AutoCloseable {
 
     /** As {@link #start(Path, Map, String...)}, with flags for the JVM, such as a smaller heap. */
     public static ServerProcess startJvm(Path data, Map<String, String> environment, List<String> jvm) {
-        List<String> command = new ArrayList<>(List.of(java()));
-        command.addAll(SharedClasses.use());
-        command.add(CHECK_LOOPS);
-        command.add(TestJvms.FIRST_COMPILER);
+        List<String> command = javaWithFlags(jar());
         command.addAll(jvm);
-        command.addAll(List.of("-jar", jar(), "serve", "--port", "0", "--data", data.toString()));
-        ProcessBuilder builder = new ProcessBuilder(command);
-        builder.environment().putAll(Patience.withDefault(environment));
-        ServerProcess server = of(data, builder);
+        ServerProcess server = inNewJvm(command, jar(), data, environment, serve(data));
         server.awaitReady();
         return server;
     }
@@ -93,40 +102,60 @@ public final class ServerProcess implements AutoCloseable {
      */
     public static ServerProcess launch(
             Path data, Map<String, String> environment, List<String> before, String... flags) {
-        List<String> command = new ArrayList<>(before);
-        command.add(java());
-        command.addAll(SharedClasses.use());
-        command.add(CHECK_LOOPS);
-        command.add("-Xmx512m");
-        command.addAll(TestJvms.SHORT_WARM_UP);
-        command.add(TestJvms.FIRST_COMPILER);
-        command.add("-jar");
-        command.add(jar());
-        command.addAll(List.of("serve", "--port", "0", "--data", data.toString()));
-        command.addAll(List.of(flags));
-        ProcessBuilder builder = new ProcessBuilder(command);
-        builder.environment().putAll(Patience.withDefault(environment));
-        return of(data, builder);
+        return launch(before, jar(), data, environment, serve(data, flags));
     }
 
     /** Starts another build, such as that of a release, and doesn't wait. */
     public static ServerProcess launchJar(String jar, Path data, Map<String, String> environment, String... words) {
-        List<String> command = new ArrayList<>(List.of(java(), TestJvms.FIRST_COMPILER));
+        List<String> all = new ArrayList<>(List.of(words));
+        all.addAll(List.of("--data", data.toString()));
+        return launch(List.of(), jar, data, environment, all);
+    }
+
+    private static ServerProcess launch(
+            List<String> before, String jar, Path data, Map<String, String> environment, List<String> words) {
+        List<String> command = javaWithFlags(jar);
+        command.add("-Xmx512m");
+        if (before.isEmpty()
+                && jar.equals(jar())
+                && !FreshJvms.Scope.isOpen()
+                && environment.keySet().stream().noneMatch(OF_THE_PROCESS.asMatchPredicate())) {
+            // With G1, the first server would set the interval of collections for all later ones.
+            command.addAll(List.of("-XX:+UseSerialGC", "-Xms96m"));
+            return new ServerProcess(data, ReusedJvm.server(command, words, Patience.withDefault(environment)));
+        }
+        command.addAll(0, before);
+        return inNewJvm(command, jar, data, environment, words);
+    }
+
+    private static ServerProcess inNewJvm(
+            List<String> java, String jar, Path data, Map<String, String> environment, List<String> words) {
+        ProcessBuilder builder = new ProcessBuilder(new ArrayList<>(java));
+        builder.command().addAll(List.of("-jar", jar));
+        builder.command().addAll(words);
+        builder.environment().putAll(Patience.withDefault(environment));
+        return of(data, builder);
+    }
+
+    private static List<String> javaWithFlags(String jar) {
+        List<String> command = new ArrayList<>(List.of(java(), TestJvms.FIRST_COMPILER, TestJvms.LATE_COMPILING));
         if (jar.equals(jar())) {
             command.addAll(SharedClasses.use());
             command.add(CHECK_LOOPS);
         }
         command.addAll(TestJvms.SHORT_WARM_UP);
-        command.addAll(List.of("-jar", jar));
-        command.addAll(List.of(words));
-        command.addAll(List.of("--data", data.toString()));
-        ProcessBuilder builder = new ProcessBuilder(command);
-        builder.environment().putAll(Patience.withDefault(environment));
-        return of(data, builder);
+        return command;
+    }
+
+    private static List<String> serve(Path data, String... flags) {
+        List<String> words = new ArrayList<>(List.of("serve", "--port", "0", "--data", data.toString()));
+        words.addAll(List.of(flags));
+        return words;
     }
 
     /** Starts a server by a command of one's own and doesn't wait. */
     public static ServerProcess of(Path data, ProcessBuilder builder) {
+        TestDurations.countServerJvm();
         try {
             return new ServerProcess(data, builder.redirectErrorStream(true).start());
         } catch (IOException e) {
@@ -148,9 +177,14 @@ public final class ServerProcess implements AutoCloseable {
     }
 
     private void readLog() {
+        boolean ignored = false;
         try (BufferedReader lines = process.inputReader(StandardCharsets.UTF_8)) {
             for (String line = lines.readLine(); line != null; line = lines.readLine()) {
-                log.add(line);
+                // The test may have taken away what a stop needs.
+                ignored |= closing && line.contains("Server: stopping");
+                if (!ignored) {
+                    log.add(line);
+                }
                 Matcher matcher = READY.matcher(line);
                 if (matcher.find()) {
                     ready.complete(matcher.group(1));
@@ -256,14 +290,20 @@ public final class ServerProcess implements AutoCloseable {
 
     /** SIGKILL; returns when the process is gone. */
     public void kill() {
-        boolean unused = process.toHandle().destroyForcibly();
+        if (process instanceof ReusedJvm) {
+            process.destroyForcibly();
+        } else {
+            boolean unused = process.toHandle().destroyForcibly();
+        }
         awaitEnd();
     }
 
-    /** SIGTERM; returns its exit code when it has ended and its whole log is there. */
+    /** SIGTERM, or its hook in a reused JVM; returns its exit code when it has ended and its whole log is there. */
     public int terminate() {
         // Process.destroy would close the output too, and with it the end of the log.
-        if (!process.toHandle().destroy()) {
+        if (process instanceof ReusedJvm && process.isAlive()) {
+            process.destroy();
+        } else if (!process.isAlive() || !process.toHandle().destroy()) {
             throw new IllegalStateException("the server can't be asked to end");
         }
         awaitEnd();
@@ -341,10 +381,30 @@ public final class ServerProcess implements AutoCloseable {
         }
     }
 
-    /** Ends server and child, whatever state they are in. */
-    @Override
-    public void close() {
+    /** SIGKILL to server and child. */
+    public void killWithRedis() {
         kill();
         killRedis(data);
+    }
+
+    /** Begins {@link #close}, so that several nodes end together. */
+    public void beginClose() {
+        if (process instanceof ReusedJvm && ready.isDone() && process.isAlive()) {
+            closing = true;
+            process.destroy();
+        }
+    }
+
+    /** Ends server and child in any way. A test that depends on the way calls {@link #kill} or {@link #terminate} first. */
+    @Override
+    public void close() {
+        beginClose();
+        try {
+            boolean unused = process.waitFor(closing ? CLOSE_MS : 0, TimeUnit.MILLISECONDS);
+            
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+        }
+        killWithRedis();
     }
 }

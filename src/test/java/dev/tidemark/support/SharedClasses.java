@@ -1,10 +1,10 @@
 package dev.tidemark.support;
 
 import dev.tidemark.archive.Trees;
-import dev.tidemark.livelog.RedisProcess;
 import dev.tidemark.support.build.TestJvms;
 import dev.tidemark.support.client.Api;
 import dev.tidemark.support.client.Follower;
+import dev.tidemark.support.cluster.LocalCluster;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
@@ -22,7 +22,8 @@ import java.util.Set;
  * {@code ArchiveClassesAtExit} leaves out picocli's old class files.
  */
 final class SharedClasses {
-    private static final List<String> FLAGS = flags();
+    /** The file costs as much as it saves in twenty starts. */
+    private static final List<String> FLAGS = Boolean.getBoolean("tidemark.fewJvms") ? List.of() : flags();
 
     private SharedClasses() {}
 
@@ -42,7 +43,12 @@ final class SharedClasses {
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }
-        return Files.exists(file) ? List.of("-XX:SharedArchiveFile=" + file) : List.of();
+        return Files.exists(file)
+                ? List.of(
+                        "-XX:SharedArchiveFile=" + file,
+                        "-XX:+UnlockDiagnosticVMOptions",
+                        "-XX:ArchiveRelocationMode=0")
+                : List.of();
     }
 
     /** Makes no file if this JVM can't. */
@@ -77,19 +83,8 @@ final class SharedClasses {
     }
 
     private static void useNode(Path work, Path list) throws IOException {
-        try (RedisProcess redis = RedisProcess.start()) {
-            useServer(
-                    work.resolve("node-data"),
-                    list,
-                    Map.of(
-                            "TIDEMARK_CLUSTER_NAME", "classes",
-                            "TIDEMARK_CLUSTER_SHARDS", "1",
-                            "TIDEMARK_CLUSTER_SECRET", "the-secret-of-a-node-that-only-loads-classes",
-                            "TIDEMARK_CLUSTER_LISTEN", "127.0.0.1:" + TestJvms.freePort(),
-                            "TIDEMARK_REDIS_URL", "redis://127.0.0.1:" + redis.port(),
-                            "TIDEMARK_REDIS_REPLICAS", "0",
-                            "TIDEMARK_TIER_URL",
-                                    work.resolve("node-tier").toUri().toString()));
+        try (LocalCluster cluster = LocalCluster.of(work.resolve("cluster"), 1)) {
+            useServer(work.resolve("node-data"), list, cluster.settings("classes"));
         }
     }
 

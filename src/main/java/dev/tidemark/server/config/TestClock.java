@@ -41,6 +41,9 @@ public final class TestClock implements Clock {
             return Clock.system();
         }
         TestClock clock = new TestClock(configuration);
+        if (clock.file.equals(Path.of("none"))) {
+            return clock;
+        }
         clock.look();
         // Not a timer of Vert.x, whose workers end before its timers.
         new Timer("test-clock", true)

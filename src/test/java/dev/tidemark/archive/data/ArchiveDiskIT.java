@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import dev.tidemark.support.Command;
 import dev.tidemark.support.ServerProcess;
 import dev.tidemark.support.Waiting;
+import dev.tidemark.support.build.OnDisk;
 import dev.tidemark.support.client.Api;
 import io.vertx.core.json.JsonObject;
 import java.io.IOException;
@@ -34,7 +35,7 @@ class ArchiveDiskIT {
 
     private final List<AutoCloseable> toClose = new ArrayList<>();
 
-    @TempDir
+    @TempDir(factory = OnDisk.class)
     Path dir;
 
     @AfterEach

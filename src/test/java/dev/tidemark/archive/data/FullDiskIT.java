@@ -79,6 +79,7 @@ class FullDiskIT {
                             "%s, round %d: %s; appends resume %d ms after the deletions; %d streams are whole, %d MiB free%n",
                             filling, round, full, resumedMs, living.size(), disk.freeBytes() >> 20);
                 }
+                server.killWithRedis();
             }
             try (ServerProcess again = ServerProcess.start(data, settings)) {
                 assertWhole(again.api(), filling);
@@ -95,6 +96,7 @@ class FullDiskIT {
                         201,
                         earlier.api().put("pruned", "{\"roll\":\"hourly\"}").status());
                 archiveAsProducer(earlier.api(), 0);
+                earlier.killWithRedis();
             }
             try (ServerProcess server = ServerProcess.start(data, Map.of(YOUNG_BYTES, "64KiB"))) {
                 Api api = server.api();

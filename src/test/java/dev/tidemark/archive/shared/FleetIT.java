@@ -4,15 +4,14 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import dev.tidemark.livelog.RedisProbe;
 import dev.tidemark.support.Command;
 import dev.tidemark.support.ServerProcess;
 import dev.tidemark.support.Waiting;
 import dev.tidemark.support.client.Api;
 import dev.tidemark.support.client.GroupAt;
+import dev.tidemark.support.client.PlainRedis;
 import io.vertx.core.json.JsonObject;
 import java.io.IOException;
-import java.net.UnixDomainSocketAddress;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -114,8 +113,7 @@ class FleetIT {
     }
 
     private static void assertOnlyTheActiveStreamHasKeys(ServerProcess server) throws IOException {
-        try (RedisProbe redis =
-                new RedisProbe(UnixDomainSocketAddress.of(server.data().resolve("redis/redis.sock")))) {
+        try (PlainRedis redis = PlainRedis.ofChild(server.data())) {
             for (String stream : WRITTEN) {
                 List<String> types = new ArrayList<>();
                 for (String key : redis.ask("KEYS", "tidemark:{" + stream + "*")) {

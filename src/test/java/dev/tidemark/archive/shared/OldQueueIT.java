@@ -42,6 +42,7 @@ class OldQueueIT {
             assertEquals(204, api.delete("deleted").status());
             Waiting.await().until(() -> Files.notExists(oldest));
             server.assertCleanLog();
+            server.killWithRedis();
         }
         try (ServerProcess server = ServerProcess.start(data, settings)) {
             archive(server.api(), "kept", "2");

@@ -5,7 +5,6 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNotEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import dev.tidemark.livelog.RedisProbe;
 import dev.tidemark.livelog.RedisProcess;
 import dev.tidemark.support.Command;
 import dev.tidemark.support.InstalledRedis;
@@ -19,7 +18,6 @@ import dev.tidemark.support.client.PlainRedis;
 import io.vertx.core.json.JsonArray;
 import io.vertx.core.json.JsonObject;
 import java.io.IOException;
-import java.net.UnixDomainSocketAddress;
 import java.net.http.HttpRequest;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
@@ -90,8 +88,7 @@ class YoungStreamsIT {
     }
 
     private static List<String> keys(ServerProcess server) throws IOException {
-        try (RedisProbe redis =
-                new RedisProbe(UnixDomainSocketAddress.of(server.data().resolve("redis/redis.sock")))) {
+        try (PlainRedis redis = PlainRedis.ofChild(server.data())) {
             return redis.ask("KEYS", "*").stream().sorted().toList();
         }
     }
@@ -227,6 +224,7 @@ class YoungStreamsIT {
                     3, api.get("/v1/streams").json().getJsonArray("streams").size());
             assertEquals(List.of("moves"), folders("new"));
             server.assertCleanLog();
+            server.killWithRedis();
         }
         for (String copy : List.of("backup", "tier")) {
             Command.run(List.of(

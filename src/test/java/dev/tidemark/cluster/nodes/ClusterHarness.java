@@ -47,7 +47,7 @@ final class ClusterHarness implements AutoCloseable {
     ClusterHarness(Path dir, NodeNetwork network, ClusterRedis redis, long seed) throws IOException {
         this.seed = seed;
         random = new Random(seed);
-        cluster = new LocalCluster(dir, network, redis).deadAfter(Patience.SHORT);
+        cluster = LocalCluster.withFailover(dir, network, redis).deadAfter(Patience.SHORT);
         marks = new ClusterMarks(cluster.tier());
     }
 
@@ -180,7 +180,7 @@ final class ClusterHarness implements AutoCloseable {
             }
             case NODE_PAUSED -> Signals.send("CONT", node.process().pid());
             case NODE_CUT -> NodeNetwork.mend(node.place());
-            case REDIS_KILLED -> cluster.redis.repair();
+            case REDIS_KILLED -> cluster.redis().repair();
             case TIER_AWAY -> {}
             case NODE_ADDED -> cluster.removeNode(node, ledger);
         }

@@ -7,11 +7,11 @@ import dev.tidemark.client.NewEvent;
 import dev.tidemark.client.TidemarkClient;
 import dev.tidemark.event.id.EventId;
 import dev.tidemark.event.id.Position;
-import dev.tidemark.livelog.RedisProcess;
 import dev.tidemark.support.ServerProcess;
 import dev.tidemark.support.Waiting;
 import dev.tidemark.support.build.TestJvms;
 import dev.tidemark.support.client.Api;
+import dev.tidemark.support.cluster.LocalCluster;
 import io.vertx.core.json.JsonObject;
 import java.io.IOException;
 import java.net.http.HttpRequest;
@@ -31,26 +31,18 @@ class ClusterInitIT {
     @TempDir
     Path dir;
 
-    private final Map<String, String> cluster = new HashMap<>();
     private final Map<String, List<JsonObject>> events = new HashMap<>();
     private final Map<String, JsonObject> shown = new HashMap<>();
 
     @Test
     void idsCursorsSettingsAndProducersGoOnWithoutAGap() throws Exception {
         String from = dir.resolve("single").toUri().toString();
-        try (RedisProcess redis = RedisProcess.start("--appendonly", "yes", "--appendfsync", "always")) {
-            String url = "redis://127.0.0.1:" + redis.port();
-            cluster.put("TIDEMARK_CLUSTER_NAME", "grown");
-            cluster.put("TIDEMARK_CLUSTER_SHARDS", "2");
-            cluster.put("TIDEMARK_CLUSTER_SECRET", "the-secret-of-the-nodes-of-the-grown-cluster");
-            cluster.put("TIDEMARK_CLUSTER_LISTEN", "127.0.0.1:" + TestJvms.freePort());
-            cluster.put("TIDEMARK_REDIS_URL", url);
-            cluster.put("TIDEMARK_REDIS_REPLICAS", "0");
-            cluster.put("TIDEMARK_TIER_URL", dir.resolve("tier").toUri().toString());
+        try (LocalCluster cluster = LocalCluster.of(dir, 2)) {
+            String url = cluster.redis().url();
             try (ServerProcess server =
                     ServerProcess.start(dir.resolve("data"), Map.of("TIDEMARK_TIER_URL", from), "--redis", url)) {
                 fill(server.api());
-                assertInitSays(cluster, from, "Not finished");
+                assertInitSays(cluster.settings("init"), from, "Not finished");
                 assertEquals(201, produce(server.api(), "plain", 1).status());
                 for (String stream : STREAMS) {
                     events.put(stream, server.api().events(Api.stream(stream) + "/events"));
@@ -58,15 +50,15 @@ class ClusterInitIT {
                 }
                 assertEquals(ServerProcess.TERMINATED, server.terminate());
             }
-            assertInitSays(cluster, from, "Finished: the copy has every event");
+            assertInitSays(cluster.settings("init"), from, "Finished: the copy has every event");
 
             // The server's Redis, prefix and data directory are used again.
-            try (ServerProcess node = ServerProcess.start(dir.resolve("data"), cluster)) {
+            try (ServerProcess node = cluster.node("data")) {
                 assertSame(node.api(), "a/b");
                 assertEquals(ServerProcess.TERMINATED, node.terminate());
                 node.assertCleanLog();
             }
-            try (ServerProcess node = ServerProcess.start(dir.resolve("node"), cluster)) {
+            try (ServerProcess node = cluster.node("node")) {
                 STREAMS.forEach(stream -> assertSame(node.api(), stream));
                 assertEnds(node.api());
                 STREAMS.forEach(stream -> assertGoesOn(node.api(), stream));

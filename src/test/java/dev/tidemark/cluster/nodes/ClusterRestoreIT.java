@@ -12,9 +12,7 @@ import dev.tidemark.support.Waiting;
 import dev.tidemark.support.build.TestJvms;
 import dev.tidemark.support.client.Api;
 import dev.tidemark.support.client.GroupAt;
-import dev.tidemark.support.cluster.ClusterRedis;
 import dev.tidemark.support.cluster.LocalCluster;
-import dev.tidemark.support.cluster.NodeNetwork;
 import dev.tidemark.support.load.Seen;
 import io.vertx.core.json.JsonObject;
 import java.io.IOException;
@@ -50,9 +48,7 @@ class ClusterRestoreIT {
     @BeforeAll
     @Timeout(Waiting.TEST_DEADLINE_S)
     static void backUp() throws Exception {
-        NodeNetwork network = NodeNetwork.ofLoopback();
-        try (LocalCluster cluster =
-                new LocalCluster(dir.resolve("old"), network, new ClusterRedis.WithSentinel(network.host()))) {
+        try (LocalCluster cluster = LocalCluster.withFailover(dir.resolve("old"))) {
             cluster.start();
             Api api = cluster.api();
             assertEquals(

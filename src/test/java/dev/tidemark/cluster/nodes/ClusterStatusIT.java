@@ -14,9 +14,7 @@ import dev.tidemark.support.browser.BrowserPage;
 import dev.tidemark.support.client.Api;
 import dev.tidemark.support.client.DurableAt;
 import dev.tidemark.support.client.GroupAt;
-import dev.tidemark.support.cluster.ClusterRedis;
 import dev.tidemark.support.cluster.LocalCluster;
-import dev.tidemark.support.cluster.NodeNetwork;
 import dev.tidemark.support.cluster.NodeProcess;
 import io.vertx.core.json.JsonObject;
 import java.io.IOException;
@@ -46,8 +44,7 @@ class ClusterStatusIT {
 
     @BeforeAll
     static void start() throws IOException {
-        NodeNetwork network = NodeNetwork.ofLoopback();
-        cluster = new LocalCluster(dir, network, new ClusterRedis.WithSentinel(network.host())).deadAfter("8s");
+        cluster = LocalCluster.withFailover(dir).deadAfter("8s");
         cluster.start();
         asked = cluster.nodes().get(0).api();
         assertEquals(
@@ -208,7 +205,7 @@ class ClusterStatusIT {
     @Test
     @Order(7)
     void withoutRedisTheNodesAreStillShown() {
-        cluster.redis.close();
+        cluster.redis().close();
         assertFalse(awaitStatus("Redis hasn't answered this node").getBoolean("complete"));
         assertShows("node-1 +serving +\\d\\S+ +3 +no: Redis hasn't answered");
     }

@@ -3,19 +3,17 @@ package dev.tidemark.cluster.nodes;
 import static org.junit.jupiter.api.Assertions.assertAll;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
-import dev.tidemark.livelog.RedisProcess;
 import dev.tidemark.support.ServerProcess;
 import dev.tidemark.support.Waiting;
-import dev.tidemark.support.build.TestJvms;
 import dev.tidemark.support.client.Api;
 import dev.tidemark.support.client.GroupAt;
+import dev.tidemark.support.cluster.LocalCluster;
 import io.vertx.core.json.JsonObject;
 import java.io.IOException;
 import java.net.http.HttpRequest;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
-import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
@@ -23,6 +21,7 @@ import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.awaitility.core.ConditionFactory;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -33,36 +32,27 @@ class DefaultLagsIT {
     @TempDir
     Path dir;
 
-    private final List<ServerProcess> nodes = new ArrayList<>();
-    private final Map<String, String> settings = new HashMap<>(Map.of(
-            "TIDEMARK_ARCHIVE_YOUNG_BYTES", "64KiB",
-            "TIDEMARK_CLUSTER_NAME", "lags",
-            "TIDEMARK_CLUSTER_SHARDS", "1",
-            "TIDEMARK_CLUSTER_DEAD_AFTER", "10s",
-            "TIDEMARK_CLUSTER_SECRET", "the-secret-of-a-cluster-with-default-lags",
-            "TIDEMARK_REDIS_REPLICAS", "0"));
-    private RedisProcess redis = RedisProcess.start();
+    private LocalCluster cluster;
+
+    @BeforeEach
+    void start() throws IOException {
+        cluster = LocalCluster.of(dir, 1).deadAfter("10s").with(Map.of("TIDEMARK_ARCHIVE_YOUNG_BYTES", "64KiB"));
+    }
 
     @AfterEach
     void stop() {
-        nodes.forEach(ServerProcess::close);
-        redis.close();
-        nodes.forEach(node -> node.log().forEach(System.out::println));
+        cluster.close();
+        cluster.nodes().forEach(node -> node.process().log().forEach(System.out::println));
     }
 
     private ServerProcess node(String... flags) {
-        settings.put("TIDEMARK_TIER_URL", dir.resolve("tier").toUri().toString());
-        settings.put("TIDEMARK_REDIS_URL", "redis://127.0.0.1:" + redis.port());
-        settings.put("TIDEMARK_CLUSTER_LISTEN", "127.0.0.1:" + TestJvms.freePort());
-        ServerProcess node = ServerProcess.start(dir.resolve("node-" + nodes.size()), settings, flags);
-        nodes.add(node);
+        ServerProcess node = cluster.node("node-" + cluster.nodes().size(), flags);
         SOON.until(() -> node.api().get("/v1/streams").json().getBoolean("complete", true));
         return node;
     }
 
     private ServerProcess nodeOnAnEmptyRedis() {
-        redis.close();
-        redis = RedisProcess.start();
+        cluster.replaceRedis();
         return node("--take-prefix");
     }
 
@@ -130,7 +120,7 @@ class DefaultLagsIT {
 
     @Test
     void aPlannedMoveToAnEmptyRedisHasNoGapAndAStopNamesWhatIsLeft() {
-        settings.put("TIDEMARK_CLUSTER_SHARDS", "2");
+        cluster.with(Map.of("TIDEMARK_CLUSTER_SHARDS", "2"));
         ServerProcess first = node();
         SOON.until(() -> queueObjects().size() >= 2);
         Map<String, String> streams = Map.of(
@@ -198,7 +188,7 @@ class DefaultLagsIT {
     @Test
     void quietAndBusyGroupsGoOnUnderAnInterimOwner() throws IOException {
         Path clock = Files.writeString(dir.resolve("clock"), "0s");
-        settings.put("TIDEMARK_TEST_CLOCK_FILE", clock.toString());
+        cluster.with(Map.of("TIDEMARK_TEST_CLOCK_FILE", clock.toString()));
         ServerProcess first = node();
         Api api = first.api();
         GroupAt quiet = new GroupAt(api, "quiet", "workers");

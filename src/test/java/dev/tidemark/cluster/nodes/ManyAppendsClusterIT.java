@@ -8,9 +8,7 @@ import dev.tidemark.support.Sample;
 import dev.tidemark.support.Signals;
 import dev.tidemark.support.Waiting;
 import dev.tidemark.support.client.Api;
-import dev.tidemark.support.cluster.ClusterRedis;
 import dev.tidemark.support.cluster.LocalCluster;
-import dev.tidemark.support.cluster.NodeNetwork;
 import dev.tidemark.support.cluster.NodeProcess;
 import dev.tidemark.support.cluster.Patience;
 import dev.tidemark.support.load.FlightGateway;
@@ -43,9 +41,7 @@ class ManyAppendsClusterIT {
 
     @BeforeAll
     static void start() throws IOException {
-        NodeNetwork network = NodeNetwork.ofLoopback();
-        cluster =
-                new LocalCluster(dir, network, new ClusterRedis.WithSentinel(network.host())).deadAfter(Patience.SHORT);
+        cluster = LocalCluster.withFailover(dir).deadAfter(Patience.SHORT);
         cluster.start();
     }
 

@@ -9,9 +9,7 @@ import dev.tidemark.support.Command;
 import dev.tidemark.support.Waiting;
 import dev.tidemark.support.client.Api;
 import dev.tidemark.support.client.DurableAt;
-import dev.tidemark.support.cluster.ClusterRedis;
 import dev.tidemark.support.cluster.LocalCluster;
-import dev.tidemark.support.cluster.NodeNetwork;
 import dev.tidemark.support.cluster.NodeProcess;
 import dev.tidemark.support.load.Ledger;
 import io.vertx.core.json.JsonObject;
@@ -34,8 +32,7 @@ class ReplaceNodesIT {
     private final Ledger stops = new Ledger();
 
     private LocalCluster newCluster() throws IOException {
-        NodeNetwork network = NodeNetwork.ofLoopback();
-        return new LocalCluster(dir, network, new ClusterRedis.WithSentinel(network.host()));
+        return LocalCluster.withFailover(dir);
     }
 
     private static Command cluster(Api node, String... words) {

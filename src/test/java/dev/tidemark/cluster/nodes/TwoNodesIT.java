@@ -14,7 +14,7 @@ import dev.tidemark.server.config.ConfigurationLoader;
 import dev.tidemark.support.SelfSigned;
 import dev.tidemark.support.Waiting;
 import dev.tidemark.support.build.TestJvms;
-import dev.tidemark.support.cluster.Patience;
+import dev.tidemark.support.cluster.LocalCluster;
 import io.vertx.core.json.JsonObject;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
@@ -32,7 +32,6 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
-import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
@@ -56,6 +55,7 @@ class TwoNodesIT {
     @TempDir
     static Path dir;
 
+    private static LocalCluster cluster;
     private static RedisProcess redis;
     private static HttpClient client;
     private static String token;
@@ -70,7 +70,8 @@ class TwoNodesIT {
 
     @BeforeAll
     static void start() throws Exception {
-        redis = RedisProcess.start();
+        cluster = LocalCluster.of(dir, 2);
+        redis = cluster.singleRedis();
         SelfSigned.certificate(dir, "node");
         client = SelfSigned.client();
         token = new TokensFile(dir.resolve("tokens.yaml"))
@@ -87,30 +88,19 @@ class TwoNodesIT {
     @AfterAll
     static void stop() {
         Stream.of(second, first).filter(node -> node != null).forEach(Server::stop);
-        redis.close();
+        cluster.close();
     }
 
     private static Server node(String name, Map<String, String> changed) throws IOException {
-        Map<String, String> settings = new HashMap<>();
+        Map<String, String> settings = cluster.settings(name);
         settings.put("TIDEMARK_DATA", dir.resolve(name).toString());
         settings.put("TIDEMARK_KEEPERS", "2");
         settings.put("TIDEMARK_HTTP_PORT", "0");
         settings.put("TIDEMARK_HTTP_TLS_CERTIFICATE", dir.resolve("cert.pem").toString());
         settings.put("TIDEMARK_HTTP_TLS_KEY", dir.resolve("key.pem").toString());
         settings.put("TIDEMARK_AUTH_TOKENS_FILE", dir.resolve("tokens.yaml").toString());
-        settings.put("TIDEMARK_REDIS_URL", "redis://127.0.0.1:" + redis.port());
         settings.put("TIDEMARK_REDIS_ALLOW_VOLATILE", "true");
-        settings.put(
-                "TIDEMARK_TIER_URL",
-                Files.createDirectories(dir.resolve("tier")).toUri().toString());
-        settings.put("TIDEMARK_CLUSTER_NAME", "two");
-        settings.put(Patience.SETTING, Patience.LONG);
-        settings.put("TIDEMARK_CLUSTER_NODE", name);
-        settings.put("TIDEMARK_CLUSTER_SHARDS", "2");
-        settings.put("TIDEMARK_CLUSTER_SECRET", "0123456789abcdef0123456789abcdef");
-        String listen = "127.0.0.1:" + TestJvms.freePort();
-        settings.put("TIDEMARK_CLUSTER_LISTEN", listen);
-        settings.put("TIDEMARK_CLUSTER_URL", "https://" + listen);
+        settings.put("TIDEMARK_CLUSTER_URL", "https://" + settings.get("TIDEMARK_CLUSTER_LISTEN"));
         settings.put("TIDEMARK_CLUSTER_CA", dir.resolve("cert.pem").toString());
         settings.putAll(changed);
         return Server.start(ConfigurationLoader.load(null, settings, Map.of(), Configuration.Start.NORMAL));

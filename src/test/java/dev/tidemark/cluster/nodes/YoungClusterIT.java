@@ -5,13 +5,12 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import dev.tidemark.livelog.RedisProcess;
 import dev.tidemark.server.OfflineRestore;
 import dev.tidemark.support.ServerProcess;
 import dev.tidemark.support.Waiting;
-import dev.tidemark.support.build.TestJvms;
 import dev.tidemark.support.client.Api;
 import dev.tidemark.support.client.PlainRedis;
+import dev.tidemark.support.cluster.LocalCluster;
 import dev.tidemark.tier.DirectoryStore;
 import dev.tidemark.tier.ObjectStore;
 import java.io.IOException;
@@ -38,7 +37,7 @@ class YoungClusterIT {
     @TempDir
     Path dir;
 
-    private RedisProcess redis;
+    private LocalCluster cluster;
     private final Map<String, String> settings = new HashMap<>(Map.of(
             "TIDEMARK_ARCHIVE_YOUNG_BYTES", "8KiB",
             "TIDEMARK_MEMORY_IDLE_AFTER", "1s",
@@ -48,28 +47,16 @@ class YoungClusterIT {
 
     @BeforeEach
     void startRedis() throws IOException {
-        redis = RedisProcess.start("--appendonly", "yes", "--appendfsync", "always");
+        cluster = LocalCluster.of(dir, 2);
     }
 
     @AfterEach
     void stopRedis() {
-        redis.close();
-    }
-
-    private Map<String, String> cluster() {
-        Map<String, String> all = new HashMap<>(settings);
-        all.put("TIDEMARK_CLUSTER_NAME", "young");
-        all.put("TIDEMARK_CLUSTER_SHARDS", "2");
-        all.put("TIDEMARK_CLUSTER_SECRET", "the-secret-of-the-nodes-of-this-cluster");
-        all.put("TIDEMARK_CLUSTER_LISTEN", "127.0.0.1:" + TestJvms.freePort());
-        all.put("TIDEMARK_REDIS_URL", "redis://127.0.0.1:" + redis.port());
-        all.put("TIDEMARK_REDIS_REPLICAS", "0");
-        all.put("TIDEMARK_TIER_URL", dir.resolve("tier").toUri().toString());
-        return all;
+        cluster.close();
     }
 
     private ServerProcess node(String name) {
-        return ServerProcess.start(dir.resolve(name), cluster());
+        return cluster.with(settings).node(name);
     }
 
     private static void await(Callable<Boolean> condition) {
@@ -117,7 +104,7 @@ class YoungClusterIT {
             append(api, "grown", "1");
             awaitIdle(api, NAMES.size() + 1);
             assertEquals(List.of(), inTier("run-"));
-            try (PlainRedis plain = PlainRedis.at(redis.port())) {
+            try (PlainRedis plain = PlainRedis.at(cluster.singleRedis().port())) {
                 // The keys go once a stream is idle.
                 await(() -> plain.text("EVAL", "return #redis.call('KEYS', '*run-*')", "0")
                         .equals("0"));
@@ -165,6 +152,7 @@ class YoungClusterIT {
             awaitIdle(api, NAMES.size());
             await(() -> inTier("run-").isEmpty());
             node.assertCleanLog();
+            node.kill();
         }
         ObjectStore tier = new DirectoryStore(dir.resolve("tier"));
         String refusal = assertThrows(
@@ -183,7 +171,8 @@ class YoungClusterIT {
             NAMES.forEach(name -> append(server.api(), name, "1", "2"));
             assertEquals(ServerProcess.TERMINATED, server.terminate());
         }
-        ClusterInitIT.assertInitSays(cluster(), from, "Finished: the copy has every event");
+        ClusterInitIT.assertInitSays(
+                cluster.with(settings).settings("init"), from, "Finished: the copy has every event");
         List<String> copied = inTier(".seg");
         assertFalse(copied.isEmpty());
         try (ServerProcess node = node("first")) {

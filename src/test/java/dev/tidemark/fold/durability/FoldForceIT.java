@@ -8,6 +8,7 @@ import dev.tidemark.event.id.Position;
 import dev.tidemark.fold.durability.StraceLog.Call;
 import dev.tidemark.support.ServerProcess;
 import dev.tidemark.support.Waiting;
+import dev.tidemark.support.build.OnDisk;
 import dev.tidemark.support.build.Program;
 import dev.tidemark.support.client.Api;
 import java.io.IOException;
@@ -36,7 +37,7 @@ class FoldForceIT {
     private static final String SETTINGS = """
             {"roll":"hourly","chunk_duration":"1h","live_max_age":"10h","live_max_events":%d}""";
 
-    @TempDir
+    @TempDir(factory = OnDisk.class)
     Path dir;
 
     /** One fold on request: the newest event it took, and the roll files that it wrote, by number. */

@@ -4,13 +4,12 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import dev.tidemark.livelog.RedisProcess;
 import dev.tidemark.support.Command;
 import dev.tidemark.support.ServerProcess;
 import dev.tidemark.support.Waiting;
-import dev.tidemark.support.build.TestJvms;
 import dev.tidemark.support.client.Api;
 import dev.tidemark.support.client.GroupAt;
+import dev.tidemark.support.cluster.LocalCluster;
 import io.vertx.core.json.JsonObject;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -273,10 +272,10 @@ class JournalsIT {
         }
         GroupAt spread;
         List<Integer> rest;
-        try (RedisProcess redis = RedisProcess.start()) {
-            init(from, node(redis, "init"));
-            try (ServerProcess one = ServerProcess.launch(dir.resolve("one"), node(redis, "one"), List.of());
-                    ServerProcess two = ServerProcess.start(dir.resolve("two"), node(redis, "two"))) {
+        try (LocalCluster cluster = LocalCluster.of(dir, 2)) {
+            init(from, cluster.settings("init"));
+            try (ServerProcess one = cluster.node("one");
+                    ServerProcess two = cluster.node("two")) {
                 List<Api> nodes = List.of(one.api(), two.api());
                 SOON.until(() -> nodes.stream()
                         .allMatch(api -> api.get("/metrics").text().contains("\ntidemark_cluster_shards 1")));
@@ -309,26 +308,6 @@ class JournalsIT {
             assertEquals(rest, spread.on(restored.api()).rest());
             restored.assertCleanLog();
         }
-    }
-
-    private Map<String, String> node(RedisProcess redis, String name) {
-        return Map.of(
-                "TIDEMARK_CLUSTER_NAME",
-                "grown",
-                "TIDEMARK_CLUSTER_NODE",
-                name,
-                "TIDEMARK_CLUSTER_SHARDS",
-                "2",
-                "TIDEMARK_CLUSTER_SECRET",
-                "the-secret-of-the-nodes-of-the-grown-cluster",
-                "TIDEMARK_CLUSTER_LISTEN",
-                "127.0.0.1:" + TestJvms.freePort(),
-                "TIDEMARK_REDIS_URL",
-                "redis://127.0.0.1:" + redis.port(),
-                "TIDEMARK_REDIS_REPLICAS",
-                "0",
-                "TIDEMARK_TIER_URL",
-                dir.resolve("tier").toUri().toString());
     }
 
     private static void init(String from, Map<String, String> cluster) throws IOException, InterruptedException {

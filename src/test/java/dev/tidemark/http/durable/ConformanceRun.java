@@ -3,9 +3,7 @@ package dev.tidemark.http.durable;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import dev.tidemark.support.ServerProcess;
-import dev.tidemark.support.cluster.ClusterRedis;
 import dev.tidemark.support.cluster.LocalCluster;
-import dev.tidemark.support.cluster.NodeNetwork;
 import dev.tidemark.support.load.Ledger;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -37,9 +35,8 @@ class ConformanceRun {
 
     @Test
     void cluster() throws IOException {
-        NodeNetwork network = NodeNetwork.ofLoopback();
         Ledger logs = new Ledger();
-        try (LocalCluster cluster = new LocalCluster(dir, network, new ClusterRedis.WithSentinel(network.host()))) {
+        try (LocalCluster cluster = LocalCluster.withFailover(dir)) {
             cluster.start();
             assertConforms(cluster.api().url());
             cluster.checkLogs(logs);

@@ -9,9 +9,7 @@ import dev.tidemark.support.Waiting;
 import dev.tidemark.support.client.Api;
 import dev.tidemark.support.client.DurableAt;
 import dev.tidemark.support.client.DurableAt.Reply;
-import dev.tidemark.support.cluster.ClusterRedis;
 import dev.tidemark.support.cluster.LocalCluster;
-import dev.tidemark.support.cluster.NodeNetwork;
 import io.vertx.core.json.JsonObject;
 import java.io.UncheckedIOException;
 import java.net.http.HttpResponse;
@@ -169,8 +167,7 @@ class DurableKillIT {
 
     @Test
     void theOwnerOfAStreamIsKilled() throws Exception {
-        NodeNetwork network = NodeNetwork.ofLoopback();
-        try (LocalCluster cluster = new LocalCluster(dir, network, new ClusterRedis.WithSentinel(network.host()))) {
+        try (LocalCluster cluster = LocalCluster.withFailover(dir)) {
             cluster.start();
             List<String> urls =
                     Stream.generate(cluster.inTurn(0)).limit(3).map(Api::url).toList();
@@ -203,6 +200,7 @@ class DurableKillIT {
             try (ServerProcess later = ServerProcess.start(dir)) {
                 new DurableAt(later.url(), "read").get("").expect(200);
                 new DurableAt(later.url(), "unread").head().expect(200);
+                later.killWithRedis();
             }
         }
         try (ServerProcess server = ServerProcess.start(dir, Map.of("TIDEMARK_TEST_CLOCK_OFFSET", "50m"))) {

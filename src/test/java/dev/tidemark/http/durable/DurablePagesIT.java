@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import dev.tidemark.support.RunningServer;
 import dev.tidemark.support.client.DurableAt;
 import dev.tidemark.support.client.DurableAt.Reply;
+import dev.tidemark.support.jvm.FreshJvms;
 import java.util.List;
 import java.util.Map;
 import java.util.function.Function;
@@ -16,6 +17,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** The protocol's routes as browsers use them. */
+@FreshJvms
 class DurablePagesIT {
     private static final String PAGE = "https://app.example.org";
 

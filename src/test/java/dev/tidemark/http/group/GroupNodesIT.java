@@ -5,21 +5,18 @@ import static dev.tidemark.support.client.GroupCaller.objects;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 
-import dev.tidemark.livelog.RedisProcess;
 import dev.tidemark.support.ServerProcess;
 import dev.tidemark.support.Waiting;
-import dev.tidemark.support.build.TestJvms;
 import dev.tidemark.support.client.Api;
 import dev.tidemark.support.client.ConsumerSocket;
 import dev.tidemark.support.client.GroupCaller;
 import dev.tidemark.support.client.Listed;
+import dev.tidemark.support.cluster.LocalCluster;
 import io.vertx.core.json.JsonObject;
 import java.io.IOException;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Map;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.MethodOrderer;
@@ -36,36 +33,18 @@ class GroupNodesIT {
     @TempDir
     static Path dir;
 
-    private static RedisProcess redis;
+    private static LocalCluster cluster;
     private static final List<ServerProcess> NODES = new ArrayList<>();
 
     @BeforeAll
     static void start() throws IOException {
-        redis = RedisProcess.start();
-        String tier = Files.createDirectories(dir.resolve("tier")).toUri().toString();
-        for (int node = 0; node < 2; node++) {
-            Map<String, String> settings = Map.of(
-                    "TIDEMARK_CLUSTER_NAME", "groups",
-                    "TIDEMARK_CLUSTER_SHARDS", "2",
-                    "TIDEMARK_CLUSTER_SECRET", "the-secret-of-the-nodes-with-groups",
-                    "TIDEMARK_CLUSTER_LISTEN", "127.0.0.1:" + TestJvms.freePort(),
-                    "TIDEMARK_REDIS_URL", "redis://127.0.0.1:" + redis.port(),
-                    "TIDEMARK_REDIS_REPLICAS", "0",
-                    "TIDEMARK_TIER_URL", tier);
-            NODES.add(ServerProcess.launch(dir.resolve("node-" + node), settings, List.of()));
-        }
-        NODES.forEach(ServerProcess::awaitReady);
-        Waiting.await()
-                .until(() -> NODES.stream()
-                        .map(node -> node.api().get("/metrics").text())
-                        .allMatch(metrics -> Api.figure(metrics, "tidemark_cluster_shards") == 1
-                                && Api.figure(metrics, "tidemark_cluster_shards_away") == 0));
+        cluster = LocalCluster.of(dir, 2);
+        NODES.addAll(cluster.start(2));
     }
 
     @AfterAll
     static void stop() {
-        NODES.forEach(ServerProcess::close);
-        redis.close();
+        cluster.close();
     }
 
     /** Creates a stream, and gives the index of the node that owns it or its head. */

@@ -9,15 +9,15 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.tidemark.livelog.RealLiveLog;
-import dev.tidemark.livelog.RedisProbe;
 import dev.tidemark.livelog.RedisProcess;
 import dev.tidemark.livelog.redis.RedisFacts;
 import dev.tidemark.livelog.redis.RedisSettings;
 import dev.tidemark.runtime.Clock;
 import dev.tidemark.support.build.TestJvms;
+import dev.tidemark.support.client.PlainRedis;
 import io.vertx.core.Vertx;
 import java.io.IOException;
-import java.net.UnixDomainSocketAddress;
+import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
@@ -81,10 +81,9 @@ final class ChildRedisIT {
     }
 
     private static List<String> ask(ChildRedis child, String... command) {
-        try (RedisProbe probe =
-                new RedisProbe(UnixDomainSocketAddress.of(child.address().path()))) {
-            return probe.ask(command);
-        } catch (IOException e) {
+        try (PlainRedis redis = PlainRedis.at(Path.of(child.address().path()))) {
+            return redis.ask(command);
+        } catch (UncheckedIOException e) {
             return List.of(e.toString());
         }
     }

@@ -9,8 +9,8 @@ import dev.tidemark.livelog.RedisProcess;
 import dev.tidemark.support.ServerProcess;
 import dev.tidemark.support.Signals;
 import dev.tidemark.support.Waiting;
-import dev.tidemark.support.build.TestJvms;
 import dev.tidemark.support.client.Api;
+import dev.tidemark.support.cluster.LocalCluster;
 import io.vertx.core.json.JsonObject;
 import java.io.IOException;
 import java.math.BigInteger;
@@ -21,8 +21,6 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
-import java.util.Collections;
-import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Random;
@@ -43,42 +41,38 @@ class InterimIT {
     Path dir;
 
     private final List<AutoCloseable> running = new ArrayList<>();
+    private LocalCluster cluster;
     private RedisProcess redis;
     private ServerProcess first;
     private ServerProcess second;
 
     @BeforeEach
     void start() throws IOException {
-        redis = RedisProcess.start("--appendonly", "yes", "--appendfsync", "always");
-        running.add(redis);
+        cluster = LocalCluster.of(dir, 1)
+                .with(Map.of(
+                        "TIDEMARK_ARCHIVE_YOUNG_BYTES",
+                        "8KiB",
+                        "TIDEMARK_MEMORY_IDLE_AFTER",
+                        "1s",
+                        "TIDEMARK_FOLD_MAX_LAG",
+                        "100ms",
+                        "TIDEMARK_TIER_MAX_LAG",
+                        "1s"));
+        redis = cluster.singleRedis();
         first = node("first");
         await(() -> hasInTier("shared"));
     }
 
     @AfterEach
     void stop() throws Exception {
-        Collections.reverse(running);
+        cluster.close();
         for (AutoCloseable one : running) {
             one.close();
         }
     }
 
     private ServerProcess node(String name) {
-        Map<String, String> all = new HashMap<>(Map.of(
-                "TIDEMARK_ARCHIVE_YOUNG_BYTES", "8KiB",
-                "TIDEMARK_MEMORY_IDLE_AFTER", "1s",
-                "TIDEMARK_FOLD_MAX_LAG", "100ms",
-                "TIDEMARK_TIER_MAX_LAG", "1s",
-                "TIDEMARK_CLUSTER_NAME", "interim",
-                "TIDEMARK_CLUSTER_SHARDS", "1",
-                "TIDEMARK_CLUSTER_SECRET", "the-secret-of-the-nodes-of-this-cluster",
-                "TIDEMARK_REDIS_REPLICAS", "0"));
-        all.put("TIDEMARK_CLUSTER_LISTEN", "127.0.0.1:" + TestJvms.freePort());
-        all.put("TIDEMARK_REDIS_URL", "redis://127.0.0.1:" + redis.port());
-        all.put("TIDEMARK_TIER_URL", dir.resolve("tier").toUri().toString());
-        ServerProcess node = ServerProcess.start(dir.resolve(name), all);
-        running.add(node);
-        return node;
+        return cluster.node(name);
     }
 
     private static void await(Callable<Boolean> condition) {

@@ -3,16 +3,15 @@ package dev.tidemark.shard.recovery;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import dev.tidemark.archive.data.Disk;
-import dev.tidemark.livelog.RedisProcess;
 import dev.tidemark.support.Command;
 import dev.tidemark.support.RunningServer;
 import dev.tidemark.support.ServerProcess;
 import dev.tidemark.support.Signals;
 import dev.tidemark.support.Waiting;
-import dev.tidemark.support.build.TestJvms;
 import dev.tidemark.support.client.Api;
 import dev.tidemark.support.client.GroupAt;
 import dev.tidemark.support.client.PlainRedis;
+import dev.tidemark.support.cluster.LocalCluster;
 import java.io.IOException;
 import java.net.http.HttpRequest;
 import java.nio.file.Path;
@@ -57,6 +56,7 @@ class FalseGapsIT {
                     new GroupAt(api, "grouped", "g")
                             .put("{\"on_gap\":\"stop\"}")
                             .status());
+            server.killWithRedis();
         }
         try (ServerProcess server = ServerProcess.start(restored, YOUNG)) {
             assertEquals(List.of("old"), withGaps(server.api(), "old", "young", "striped", "grouped"));
@@ -69,20 +69,21 @@ class FalseGapsIT {
 
     @Test
     void aNodeDoubtsOnlyTheStreamsThatWereThereWhenRedisLostItsData() throws IOException {
-        try (RedisProcess redis = RedisProcess.start("--appendonly", "yes", "--appendfsync", "always");
-                PlainRedis client = PlainRedis.at(redis.port())) {
-            try (ServerProcess node = node(redis)) {
+        try (LocalCluster cluster = LocalCluster.of(dir, 2);
+                PlainRedis client = PlainRedis.at(cluster.singleRedis().port())) {
+            try (ServerProcess node = cluster.node("node")) {
                 create(node.api(), "{}", "old");
                 await(() -> RunningServer.files(dir.resolve("tier")).stream()
                         .anyMatch(file -> file.matches(".*/old/.*\\.json")));
+                node.kill();
             }
             assertEquals("OK", client.text("FLUSHALL"));
-            try (ServerProcess node = node(redis, "--take-prefix")) {
+            try (ServerProcess node = cluster.node("node", "--take-prefix")) {
                 create(node.api(), "{}", "new");
                 create(node.api(), "{\"spread\":2}", "spread");
                 assertEquals(ServerProcess.TERMINATED, node.terminate());
             }
-            try (ServerProcess node = node(redis)) {
+            try (ServerProcess node = cluster.node("node")) {
                 assertEquals(List.of("old"), withGaps(node.api(), "old", "new", "spread"));
             }
         }
@@ -106,26 +107,13 @@ class FalseGapsIT {
                             .filter(file -> file.matches("archive/cut.*/stream\\.json"))
                             .count()
                     == 2);
+            server.killWithRedis();
         }
         // The window has kept the event of the other stream out of the archive.
         Disk.deleteTree(dir.resolve("redis"));
         try (ServerProcess server = ServerProcess.start(dir)) {
             assertEquals(List.of("lost"), withGaps(server.api(), "cut1", "cut3", "lost"));
         }
-    }
-
-    private ServerProcess node(RedisProcess redis, String... flags) {
-        return ServerProcess.start(
-                dir.resolve("node"),
-                Map.of(
-                        "TIDEMARK_CLUSTER_NAME", "gaps",
-                        "TIDEMARK_CLUSTER_SHARDS", "2",
-                        "TIDEMARK_CLUSTER_SECRET", "the-secret-of-the-nodes-of-this-cluster",
-                        "TIDEMARK_CLUSTER_LISTEN", "127.0.0.1:" + TestJvms.freePort(),
-                        "TIDEMARK_REDIS_URL", "redis://127.0.0.1:" + redis.port(),
-                        "TIDEMARK_REDIS_REPLICAS", "0",
-                        "TIDEMARK_TIER_URL", dir.resolve("tier").toUri().toString()),
-                flags);
     }
 
     private Path restore(ServerProcess server, String name) {

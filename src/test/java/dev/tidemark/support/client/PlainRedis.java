@@ -17,6 +17,9 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** The simplest Redis client there can be: what Tidemark leaves in Redis must be readable by any. */
@@ -34,8 +37,13 @@ public final class PlainRedis implements AutoCloseable {
 
     /** Connects to the child Redis of a data directory. */
     public static PlainRedis ofChild(Path data) {
+        return at(socketOfChild(data));
+    }
+
+    /** Connects to a Unix socket. */
+    public static PlainRedis at(Path socket) {
         try {
-            return new PlainRedis(SocketChannel.open(UnixDomainSocketAddress.of(socketOfChild(data))));
+            return new PlainRedis(SocketChannel.open(UnixDomainSocketAddress.of(socket)));
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }
@@ -75,6 +83,12 @@ public final class PlainRedis implements AutoCloseable {
     }
 
     private @Nullable Object once(String... words) {
+        // A channel has no timeout of its own.
+        CompletableFuture<Void> replied = new CompletableFuture<>();
+        replied.orTimeout(Waiting.DEADLINE_S, TimeUnit.SECONDS).exceptionally(silent -> {
+            close();
+            return null;
+        });
         try {
             StringBuilder command = new StringBuilder("*" + words.length + "\r\n");
             for (String word : words) {
@@ -86,7 +100,24 @@ public final class PlainRedis implements AutoCloseable {
             return reply();
         } catch (IOException e) {
             throw new UncheckedIOException(e);
+        } finally {
+            replied.complete(null);
         }
+    }
+
+    /** Sends a command once, and gives all parts of the reply as text. An error is one part that begins with a minus. */
+    public List<String> ask(String... words) {
+        try {
+            return parts(once(words)).toList();
+        } catch (IllegalStateException error) {
+            return List.of("-" + error.getMessage());
+        }
+    }
+
+    private static Stream<String> parts(@Nullable Object reply) {
+        return reply instanceof List<?> list
+                ? list.stream().flatMap(PlainRedis::parts)
+                : Stream.ofNullable((String) reply);
     }
 
     /** A call that answers with text. */

@@ -6,7 +6,7 @@ import dev.tidemark.support.Waiting;
 import java.io.IOException;
 import java.util.List;
 
-/** The Redis of a {@link LocalCluster}, which fails over. */
+/** The Redis of a {@link LocalCluster}. */
 public interface ClusterRedis extends AutoCloseable {
     String url();
 
@@ -18,6 +18,29 @@ public interface ClusterRedis extends AutoCloseable {
 
     @Override
     void close();
+
+    /** One Redis, without a replica. */
+    record Single(RedisProcess process) implements ClusterRedis {
+        @Override
+        public String url() {
+            return "redis://127.0.0.1:" + process.port();
+        }
+
+        @Override
+        public void killPrimary(String key) {
+            process.kill();
+        }
+
+        @Override
+        public void repair() {
+            throw new IllegalStateException("a single Redis has no replica; use LocalCluster.withFailover");
+        }
+
+        @Override
+        public void close() {
+            process.close();
+        }
+    }
 
     /** A primary, a replica and a Sentinel. */
     final class WithSentinel implements ClusterRedis {

@@ -4,6 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.tidemark.backend.ShardMap;
 import dev.tidemark.event.id.StreamName;
+import dev.tidemark.livelog.RedisProcess;
 import dev.tidemark.support.ServerProcess;
 import dev.tidemark.support.Waiting;
 import dev.tidemark.support.build.TestJvms;
@@ -22,7 +23,10 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
 
-/** The processes of a cluster on this machine: nodes and their Redis. A directory is the tier. */
+/**
+ * The processes of a cluster on this machine: nodes and their Redis. A directory is the tier. Begin with {@link #of} or
+ * {@link #withFailover}, and then start all nodes together, or one {@link #node} after the other.
+ */
 public final class LocalCluster implements AutoCloseable {
     public static final int SHARDS = 6;
     private static final int NODES = 3;
@@ -33,17 +37,64 @@ public final class LocalCluster implements AutoCloseable {
     private final Path tierAway;
     private final List<NodeProcess> nodes = new CopyOnWriteArrayList<>();
     private final Supplier<Api> anyNode = inTurn(0);
-    public final ClusterRedis redis;
+    private final int shards;
+    private final Map<String, String> moreSettings = new HashMap<>();
+    private ClusterRedis redis;
     private int nodesMade;
-    private Map<String, String> moreSettings = Map.of();
 
-    /** Starts nothing yet. Closes the network and Redis at its end. */
-    public LocalCluster(Path dir, NodeNetwork network, ClusterRedis redis) throws IOException {
+    private LocalCluster(Path dir, int shards, NodeNetwork network, ClusterRedis redis) throws IOException {
         this.dir = dir;
+        this.shards = shards;
         this.network = network;
         tier = Files.createDirectories(dir.resolve("tier"));
         tierAway = dir.resolve("tier-away");
         this.redis = redis;
+    }
+
+    /** A cluster with one Redis and the server's defaults. It has no node yet. */
+    public static LocalCluster of(Path dir, int shards) throws IOException {
+        return new LocalCluster(dir, shards, NodeNetwork.ofLoopback(), new ClusterRedis.Single(RedisProcess.start()));
+    }
+
+    /** A cluster with Sentinel, {@link #SHARDS} shards and short lags. It has no node yet. */
+    public static LocalCluster withFailover(Path dir) throws IOException {
+        NodeNetwork network = NodeNetwork.ofLoopback();
+        return withFailover(dir, network, new ClusterRedis.WithSentinel(network.host()));
+    }
+
+    /** The same with another network or Redis. Closes both at its end. */
+    public static LocalCluster withFailover(Path dir, NodeNetwork network, ClusterRedis redis) throws IOException {
+        return new LocalCluster(dir, SHARDS, network, redis)
+                .with(Map.of(
+                        "TIDEMARK_REDIS_REPLICAS",
+                        "1",
+                        "TIDEMARK_TIER_MAX_LAG",
+                        "2s",
+                        "TIDEMARK_FOLD_MAX_LAG",
+                        "1s",
+                        "TIDEMARK_INSECURE",
+                        "true"));
+    }
+
+    /** Adds settings for the nodes that start from now on. */
+    public LocalCluster with(Map<String, String> settings) {
+        moreSettings.putAll(settings);
+        return this;
+    }
+
+    public ClusterRedis redis() {
+        return redis;
+    }
+
+    /** Ends Redis. Nodes that start from now on get a single, empty one. */
+    public void replaceRedis() {
+        redis.close();
+        redis = new ClusterRedis.Single(RedisProcess.start());
+    }
+
+    /** The Redis of a cluster without failover. */
+    public RedisProcess singleRedis() {
+        return ((ClusterRedis.Single) redis).process();
     }
 
     /** Starts three nodes and waits until they are ready. */
@@ -53,43 +104,74 @@ public final class LocalCluster implements AutoCloseable {
 
     /** Replaces the usual {@link Patience}, for a test of a silent node. Comes before the start. */
     public LocalCluster deadAfter(String silence) {
-        moreSettings = Map.of(Patience.SETTING, silence);
-        return this;
+        return with(Map.of(Patience.SETTING, silence));
     }
 
     /** @param jar that of a release; null for the present build */
     public void start(String jar) {
-        for (int i = 0; i < NODES; i++) {
-            nodes.add(launchNode(jar));
+        start(NODES, jar);
+    }
+
+    /** Starts so many nodes, and waits until each has its share of the shards. */
+    public List<ServerProcess> start(int count) {
+        start(count, null);
+        return nodes.stream().map(NodeProcess::process).toList();
+    }
+
+    private void start(int count, String jar) {
+        for (int i = 0; i < count; i++) {
+            nodes.add(launchNode("node-" + nodesMade, jar));
         }
         nodes.forEach(NodeProcess::awaitReady);
         awaitBalance();
     }
 
-    private NodeProcess launchNode(String jar) {
-        Map<String, String> environment = new HashMap<>(Map.of(
+    /** Starts a node on the data directory of that name. It is ready, and may have no shards yet. */
+    public ServerProcess node(String name, String... flags) {
+        NodeProcess added = launchNode(name, null, flags);
+        added.awaitReady();
+        nodes.add(added);
+        return added.process();
+    }
+
+    private NodeProcess launchNode(String name, String jar, String... flags) {
+        NodeNetwork.Place place = network.add();
+        Map<String, String> environment = settings(name, place.host());
+        if (!(redis instanceof ClusterRedis.Single)) {
+            // A stream that moves gets packs and single entries in turn.
+            environment.put("TIDEMARK_REDIS_PACK", nodesMade % 3 == 2 ? "off" : "on");
+        }
+        nodesMade++;
+        return new NodeProcess(dir.resolve(name), place, environment, jar, flags);
+    }
+
+    /** The settings of one more node, for a command, or for a node in a special JVM. */
+    public Map<String, String> settings(String name) {
+        return settings(name, network.host());
+    }
+
+    private Map<String, String> settings(String name, String host) {
+        Map<String, String> all = new HashMap<>(Map.of(
                 "TIDEMARK_CLUSTER_NAME",
                 "harness",
+                "TIDEMARK_CLUSTER_NODE",
+                name,
                 "TIDEMARK_CLUSTER_SHARDS",
-                Integer.toString(SHARDS),
-                "TIDEMARK_REDIS_URL",
-                redis.url(),
+                Integer.toString(shards),
                 "TIDEMARK_CLUSTER_SECRET",
                 "the-secret-of-the-nodes-of-the-harness",
+                "TIDEMARK_CLUSTER_LISTEN",
+                host + ":" + TestJvms.freePort(),
+                "TIDEMARK_HTTP_HOST",
+                host,
+                "TIDEMARK_REDIS_URL",
+                redis.url(),
                 "TIDEMARK_REDIS_REPLICAS",
-                "1",
-                // A stream that moves gets packs and single entries in turn.
-                "TIDEMARK_REDIS_PACK",
-                nodesMade % 3 == 2 ? "off" : "on",
+                "0",
                 "TIDEMARK_TIER_URL",
-                tier.toUri().toString(),
-                "TIDEMARK_TIER_MAX_LAG",
-                "2s",
-                "TIDEMARK_FOLD_MAX_LAG",
-                "1s"));
-        environment.putAll(moreSettings);
-        return new NodeProcess(
-                dir.resolve("node-" + nodesMade++), network.add(), TestJvms.freePort(), environment, jar);
+                tier.toUri().toString()));
+        all.putAll(moreSettings);
+        return Patience.withDefault(all);
     }
 
     /** Waits until each node has its share of the shards. */
@@ -101,7 +183,12 @@ public final class LocalCluster implements AutoCloseable {
                 .untilAsserted(() -> {
                     IntSummaryStatistics shares =
                             nodes.stream().mapToInt(NodeProcess::shards).summaryStatistics();
-                    assertTrue(shares.getSum() == SHARDS && shares.getMax() - shares.getMin() <= 1, this::health);
+                    assertTrue(shares.getSum() == shards && shares.getMax() - shares.getMin() <= 1, this::health);
+                    for (NodeProcess node : nodes) {
+                        assertTrue(
+                                node.api().get("/metrics").text().contains("\ntidemark_cluster_shards_away 0"),
+                                this::health);
+                    }
                 });
     }
 
@@ -174,9 +261,7 @@ public final class LocalCluster implements AutoCloseable {
 
     /** Adds a node. It is ready, and may have no shards yet. */
     public void addNode() {
-        NodeProcess added = launchNode(null);
-        added.awaitReady();
-        nodes.add(added);
+        node("node-" + nodesMade);
     }
 
     /** Stops a node in order, for good. */
@@ -196,7 +281,7 @@ public final class LocalCluster implements AutoCloseable {
 
     /** Kills the Redis that has a stream. */
     public void killRedis(String stream) {
-        redis.killPrimary("{tidemark." + ShardMap.shardOf(new StreamName(stream), SHARDS) + "}");
+        redis.killPrimary("{tidemark." + ShardMap.shardOf(new StreamName(stream), shards) + "}");
     }
 
     /** Puts a file in the place of the tier's directory. */
@@ -216,6 +301,7 @@ public final class LocalCluster implements AutoCloseable {
 
     @Override
     public void close() {
+        nodes.forEach(node -> node.process().beginClose());
         nodes.forEach(NodeProcess::close);
         redis.close();
         network.close();

@@ -8,7 +8,6 @@ import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
-import java.util.HashMap;
 import java.util.Map;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
@@ -29,24 +28,19 @@ public final class NodeProcess implements AutoCloseable {
      * Starts it and doesn't wait.
      *
      * @param place where it runs
-     * @param nodePort port for the other nodes
-     * @param cluster settings that all nodes share
+     * @param flags of its first process
      * @param jar of its first process; null for the present build, which all later ones have
      */
-    NodeProcess(Path data, NodeNetwork.Place place, int nodePort, Map<String, String> cluster, String jar) {
+    NodeProcess(Path data, NodeNetwork.Place place, Map<String, String> environment, String jar, String... flags) {
         this.data = data;
         this.place = place;
 
-        environment = new HashMap<>(cluster);
-        environment.put("TIDEMARK_CLUSTER_NODE", String.valueOf(data.getFileName()));
-        environment.put("TIDEMARK_CLUSTER_LISTEN", place.host() + ":" + nodePort);
-        environment.put("TIDEMARK_HTTP_HOST", place.host());
-        environment.put("TIDEMARK_INSECURE", "true");
-        process = jar == null ? launch() : ServerProcess.launchJar(jar, data, environment, "serve", "--port", "0");
+        this.environment = environment;
+        process = jar == null ? launch(flags) : ServerProcess.launchJar(jar, data, environment, "serve", "--port", "0");
     }
 
-    private ServerProcess launch() {
-        return ServerProcess.launch(data, environment, place.entry());
+    private ServerProcess launch(String... flags) {
+        return ServerProcess.launch(data, environment, place.entry(), flags);
     }
 
     /** Starts it again after its end, and waits until it is ready. */

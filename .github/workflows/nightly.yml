@@ -1,0 +1,46 @@
+name: Nightly
+
+on:
+  schedule:
+    - cron: "17 2 * * *"
+  workflow_dispatch:
+    inputs:
+      seed:
+        description: The SEED of a run to repeat
+
+permissions:
+  contents: read
+
+jobs:
+  long:
+    runs-on: ubuntu-latest
+    timeout-minutes: 360
+    container:
+      image: buildpack-deps:bookworm
+      # Tests mount small disks, and make namespaces and containers.
+      options: --privileged --init
+    strategy:
+      fail-fast: false
+      matrix:
+        # All parts of .ci/long except speed, which needs an idle machine.
+        part: [shard, mutants, seeds, newest-jdk, servers, releases, memory, crashes, young-crashes, cluster, young-cluster,
+               durable-streams, kubernetes, outside, generated, packages]
+    env:
+      SEED: ${{ inputs.seed }}
+      # The checkout belongs to another user than the container's.
+      GIT_CONFIG_COUNT: 1
+      GIT_CONFIG_KEY_0: safe.directory
+      GIT_CONFIG_VALUE_0: "*"
+    steps:
+      - uses: actions/checkout@v4
+        with:
+          # The part releases builds older commits.
+          fetch-depth: 0
+      - uses: mamba-org/setup-micromamba@v2
+      - run: .ci/install
+      - run: .ci/long ${{ matrix.part }}
+      - if: failure()
+        uses: actions/upload-artifact@v4
+        with:
+          name: reports-${{ matrix.part }}
+          path: target/*-reports
