@@ -46,8 +46,10 @@
     <test.tmp>${java.io.tmpdir}</test.tmp>
     <!-- A run that starts few JVMs doesn't prepare their classes. -->
     <tidemark.fewJvms>true</tidemark.fewJvms>
-    <!-- A pattern for the files that Error Prone leaves out. -->
-    <errorprone.excluded>none</errorprone.excluded>
+    <!-- A plain build checks the server for warnings, nulls and dropped results. The profile lint has all other checks. -->
+    <errorprone.main>-XepDisableAllChecks</errorprone.main>
+    <errorprone.tests>-XepExcludedPaths:.*</errorprone.tests>
+    <format.phase>none</format.phase>
     <!-- The tags of the tests that run. The profile slow has all others, except the planted bugs of `.ci/long mutants`. -->
     <test.unit.tags>!slow &amp; !planted</test.unit.tags>
     <test.integration.tags>smoke</test.integration.tags>
@@ -447,7 +449,7 @@
             <arg>-Werror</arg>
             <arg>-XDcompilePolicy=simple</arg>
             <arg>--should-stop=ifError=FLOW</arg>
-            <arg>-Xplugin:ErrorProne -XepExcludedPaths:${errorprone.excluded} -XepDisableWarningsInGeneratedCode -Xep:NullAway:ERROR -XepOpt:NullAway:OnlyNullMarked=true -XepOpt:NullAway:HandleTestAssertionLibraries=true -Xep:CheckReturnValue:ERROR -Xep:MissingSummary:OFF -Xep:ImmutableEnumChecker:OFF -Xep:InlineMeSuggester:OFF</arg>
+            <arg>-Xplugin:ErrorProne ${errorprone.main} -Xep:NullAway:ERROR -XepOpt:NullAway:OnlyNullMarked=true -XepOpt:NullAway:HandleTestAssertionLibraries=true -Xep:CheckReturnValue:ERROR -Xep:MissingSummary:OFF -Xep:ImmutableEnumChecker:OFF -Xep:InlineMeSuggester:OFF</arg>
           </compilerArgs>
           <annotationProcessorPaths>
             <path>
@@ -471,7 +473,7 @@
                 <arg>-Xlint:all,-classfile,-processing,-serial</arg>
                 <arg>-XDcompilePolicy=simple</arg>
                 <arg>--should-stop=ifError=FLOW</arg>
-                <arg>-Xplugin:ErrorProne -XepExcludedPaths:${errorprone.excluded} -XepDisableAllWarnings -Xep:CheckReturnValue:OFF -Xep:NullAway:OFF</arg>
+                <arg>-Xplugin:ErrorProne ${errorprone.tests} -Xep:CheckReturnValue:OFF -Xep:NullAway:OFF</arg>
               </compilerArgs>
             </configuration>
           </execution>
@@ -496,7 +498,7 @@
             <goals>
               <goal>check</goal>
             </goals>
-            <phase>process-sources</phase>
+            <phase>${format.phase}</phase>
           </execution>
         </executions>
       </plugin>
@@ -740,6 +742,19 @@
   </build>
 
   <profiles>
+    <profile>
+      <!-- The formatter and all of Error Prone. The folder is its own, because Maven wouldn't compile unchanged files again. -->
+      <id>lint</id>
+      <properties>
+        <errorprone.main>-XepDisableWarningsInGeneratedCode</errorprone.main>
+        <errorprone.tests>-XepDisableAllWarnings</errorprone.tests>
+        <format.phase>process-sources</format.phase>
+      </properties>
+      <build>
+        <defaultGoal>test-compile</defaultGoal>
+        <directory>${project.basedir}/target/linted</directory>
+      </build>
+    </profile>
     <profile>
       <!-- All tests that a plain build leaves out: kills, clusters, browsers, and the long rest. -->
       <id>slow</id>

@@ -124,7 +124,7 @@ public final class RepeatedMain {
             if (thread.getName().matches("(tidemark|vert\\.?x|test-clock).*")) {
                 thread.join(THREAD_END_MS);
                 if (thread.isAlive()) {
-                    
+
                     return false;
                 }
             }
@@ -135,11 +135,9 @@ public final class RepeatedMain {
         return true;
     }
 
-    
-
     private static boolean holdsFileLock() throws IOException {
         String own = ".* POSIX .* (READ|WRITE) +" + ProcessHandle.current().pid() + " .*";
-        
+
         return Files.readAllLines(Path.of("/proc/locks")).stream().anyMatch(line -> line.matches(own));
     }
 

@@ -7,11 +7,13 @@ import dev.tidemark.fold.WrongTakeIn.Fault;
 import dev.tidemark.stream.LiveStream;
 import dev.tidemark.stream.TakeIn;
 import dev.tidemark.support.build.PlantedBug;
+import dev.tidemark.support.build.Slow;
 import io.vertx.core.Future;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
 /** Adopted streams under seeded faults; any number of seeds with {@code -Dtidemark.seeds=N}, one with {@code -Dtidemark.seed=S}. */
+@Slow
 class AdoptionSimulationTest {
     @Test
     void everyEntryIsReadOnceInOrderOrToldAsLostWhateverFails() {

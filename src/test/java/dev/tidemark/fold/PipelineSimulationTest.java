@@ -16,6 +16,7 @@ import dev.tidemark.shard.recovery.RecoveryMutant;
 import dev.tidemark.stream.LiveStream;
 import dev.tidemark.stream.SafeMark;
 import dev.tidemark.support.build.PlantedBug;
+import dev.tidemark.support.build.Slow;
 import io.vertx.core.Future;
 import java.lang.reflect.Proxy;
 import java.util.List;
@@ -39,6 +40,7 @@ import org.junit.jupiter.params.provider.EnumSource;
 @Tag("T13")
 @Tag("R04")
 @Tag("R06")
+@Slow
 class PipelineSimulationTest {
     @Test
     void everyAcknowledgedEventIsReadOnceInOrderWhateverFails() {

@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.tidemark.support.Seed;
+import dev.tidemark.support.build.Slow;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
@@ -13,6 +14,7 @@ import org.junit.jupiter.params.provider.EnumSource;
 import org.slf4j.LoggerFactory;
 
 /** {@code -Dtidemark.seed} repeats a seed, and prints the trace of a failure; {@code -Dtidemark.seeds} runs so many from there. */
+@Slow
 class GroupSimulationTest {
 
     private static final long FIRST = Seed.or(0);

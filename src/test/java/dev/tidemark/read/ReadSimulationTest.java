@@ -8,6 +8,7 @@ import com.google.errorprone.annotations.CanIgnoreReturnValue;
 import dev.tidemark.event.id.Position;
 import dev.tidemark.read.merge.StreamSource;
 import dev.tidemark.support.Seed;
+import dev.tidemark.support.build.Slow;
 import java.util.function.Function;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.Tag;
@@ -16,6 +17,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
 /** Reads while everything else goes on, in random interleavings. A failure names its seed: {@code run(level, seed, ...)} repeats it. */
+@Slow
 class ReadSimulationTest {
     private static final int SEEDS =
             Integer.getInteger("tidemark.read.seeds", Integer.getInteger("tidemark.seeds", 300));

@@ -14,6 +14,7 @@ import dev.tidemark.read.View;
 import dev.tidemark.relay.RelaySimulation.Kind;
 import dev.tidemark.remote.ShardReads;
 import dev.tidemark.support.Seed;
+import dev.tidemark.support.build.Slow;
 import io.vertx.core.Future;
 import java.util.List;
 import java.util.Map;
@@ -26,6 +27,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
 /** The relay in random interleavings. A failure names its seed: {@code run(kind, seed, ...)} repeats it. */
+@Slow
 class RelaySimulationTest {
     private static final int SEEDS =
             Integer.getInteger("tidemark.relay.seeds", Integer.getInteger("tidemark.seeds", 30));

@@ -401,7 +401,7 @@ public final class ServerProcess implements AutoCloseable {
         beginClose();
         try {
             boolean unused = process.waitFor(closing ? CLOSE_MS : 0, TimeUnit.MILLISECONDS);
-            
+
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
         }

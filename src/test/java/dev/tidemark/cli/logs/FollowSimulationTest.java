@@ -4,6 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertDoesNotThrow;
 
 import dev.tidemark.cli.logs.FollowState.Sending;
 import dev.tidemark.fold.Simulation;
+import dev.tidemark.support.build.Slow;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.function.UnaryOperator;
@@ -13,6 +14,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Followed files under seeded rotations and kills; any number of seeds with {@code -Dtidemark.seeds=N}, one with {@code -Dtidemark.seed=S}. */
+@Slow
 class FollowSimulationTest {
     @TempDir
     Path dir;
