@@ -143,14 +143,13 @@ class InnerLimitsTest {
     void moreYoungStreamsThanOneWaveRestGetTheirEndsAndExpire() throws Exception {
         play(CLUSTER, YOUNG + " tier.max_lag=6s", s -> {
             List<String> names = names(530);
-            createAll(s, names, Map.of("expire_after", "3m"));
-            names.forEach(s::awaitIdle);
-            s.world.redis.restore(s.world.redis.image());
+            createAll(s, names, Map.of("expire_after", "1m"));
             s.run(30_000);
+            assertEquals(names.size(), s.figures().idleStreams().getAsInt());
             s.killAndStartInterim();
             assertEquals(names, names.stream().filter(s::has).toList());
             s.world.failingRequestsPercent = 0;
-            s.run(180_000);
+            s.run(90_000);
             assertEquals(List.of(), names.stream().filter(s::has).toList());
             assertEquals(names.size(), s.objects("deleted/").size());
         });
@@ -207,6 +206,18 @@ class InnerLimitsTest {
             s.awaitTrim("s");
             s.killAndStart();
             assertEquals(id, s.appendOnce("s", "once"), "from the archive");
+        });
+    }
+
+    @Test
+    void aRestartedRedisGetsMoreEndsThanOneWave() throws Exception {
+        play(CLUSTER, YOUNG, s -> {
+            names(20).forEach(name -> s.create(name, Map.of()));
+            names(20).forEach(s::awaitIdle);
+            s.world.redis.restore(s.world.redis.image());
+            s.run(15_000);
+            s.killAndStartInterim();
+            assertEquals(names(20), names(20).stream().filter(s::has).toList());
         });
     }
 }

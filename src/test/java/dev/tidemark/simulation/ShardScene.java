@@ -122,8 +122,7 @@ final class ShardScene extends ScriptedClient {
     void awaitIdle(String stream) {
         runUntil(
                 stream + " is idle",
-                () -> !world.redis.registry().containsKey(new StreamName(stream))
-                        && kept(stream).isIdle());
+                () -> kept(stream).isIdle() && !world.redis.registry().containsKey(new StreamName(stream)));
         // The response of Redis ends the rest.
         world.time.run(200);
     }

@@ -2,6 +2,7 @@ package dev.tidemark.simulation;
 
 import static dev.tidemark.simulation.Plan.Kind.SERVER;
 import static dev.tidemark.simulation.Plan.Kind.SERVER_WITH_TIER;
+import static dev.tidemark.simulation.ShardScene.FOLDERS;
 import static dev.tidemark.simulation.ShardScene.YOUNG;
 import static dev.tidemark.simulation.ShardScene.play;
 import static org.junit.jupiter.api.Assertions.assertEquals;
@@ -403,6 +404,30 @@ class SpoiledCopiesTest {
             server.stop();
             server.startFromTier();
             server.assertWhole("s", "one");
+        });
+    }
+
+    @Test
+    void aStartFromTheTierFindsTheOlderEventsOfAWindowWhoseOnlyFileWasLost() throws Exception {
+        play(SERVER_WITH_TIER, FOLDERS, s -> {
+            s.create("s", Map.of("acceptance_window", "1s", "live_max_age", "2s"));
+            s.append("s", "older");
+            settleAndStop(s);
+            Files.delete(oldestFile(s, "s"));
+            s.world.time.run(DAY_MS);
+            s.start();
+            // The next server folds these, and the record of the loss with them.
+            s.read("s");
+            s.append("s", "newer");
+            s.run(200);
+            s.append("s", "newest");
+            s.stop();
+            s.world.time.run(DAY_MS);
+            s.start();
+            s.read("s");
+            settleAndStop(s);
+            s.startFromTier();
+            assertEquals(List.of("older", "newer", "newest"), s.read("s").events());
         });
     }
 }

@@ -8,7 +8,6 @@ import dev.tidemark.simulation.machine.World;
 import dev.tidemark.support.Seed;
 import java.util.List;
 import java.util.stream.LongStream;
-import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
@@ -30,10 +29,5 @@ class SpoiledFileTest {
                                 hasTier && world.oneIn(3) ? "1h" : "none",
                                 world.oneOf(List.of("1KiB", "1KiB", "auto", "none")));
         play(world, hasTier ? SERVER_WITH_TIER : SERVER, settings, scene -> new SpoiledFile(scene, hasTier).run());
-    }
-
-    @Test
-    void aStartFromTheTierFindsTheOlderEventsOfAWindowWhoseOnlyFileWasLost() throws Exception {
-        noFileSpoilsAnother(45);
     }
 }

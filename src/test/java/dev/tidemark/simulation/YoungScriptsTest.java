@@ -69,13 +69,15 @@ class YoungScriptsTest {
     }
 
     @Test
-    void damageJustAfterARestIsAGap() throws Exception {
+    void aStreamStaysInRedisUntilTheIndexHasItsNewestEntry() throws Exception {
         play(SERVER, YOUNG, s -> {
             s.create("s", Map.of());
-            Position lost = s.append("s", "the-damaged");
-            s.awaitIdle("s");
+            s.archive("s", "the-damaged");
+            s.world.failingForcesPercent = 100;
+            s.run(5_000);
+            s.world.failingForcesPercent = 0;
             killAndDamage(s, "the-damaged", 0);
-            s.assertLacks("s", lost);
+            s.assertWhole("s", "the-damaged");
         });
     }
 

@@ -1,6 +1,7 @@
 package dev.tidemark.simulation.mutants;
 
 import static org.junit.jupiter.api.Assertions.fail;
+import static org.junit.platform.engine.discovery.DiscoverySelectors.selectIteration;
 import static org.junit.platform.engine.discovery.DiscoverySelectors.selectMethod;
 import static org.junit.platform.engine.discovery.DiscoverySelectors.selectUniqueId;
 
@@ -9,24 +10,27 @@ import java.lang.reflect.Method;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
-import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
-import java.util.Map;
+import java.util.Set;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
+import org.junit.platform.engine.DiscoverySelector;
 import org.junit.platform.engine.TestExecutionResult;
 import org.junit.platform.engine.TestExecutionResult.Status;
+import org.junit.platform.engine.UniqueId;
 import org.junit.platform.launcher.TestIdentifier;
 
 /** The run of {@code .ci/mutants}. {@code -Dtidemark.mutants=NAME,NAME} picks patches. */
 class Mutants {
     private static final Path REPORT = Path.of("target/mutants.txt");
-    /** The cases of each test that has passed without a patch. */
-    private static final Map<Method, List<TestIdentifier>> PASSED = new HashMap<>();
+    /** The cases that have passed without a patch. */
+    private static final Set<UniqueId> PASSED = new HashSet<>();
 
     private static Build control;
 
@@ -45,29 +49,44 @@ class Mutants {
     @MethodSource("chosen")
     void theTestOfAPatchPassesWithoutItAndFailsWithIt(String name, @TempDir Path work) throws Exception {
         Patch patch = Patch.read(name);
-        List<TestIdentifier> cases = PASSED.computeIfAbsent(patch.test(), Mutants::runControl);
+        Method test = patch.test();
         try (Build mutant = Build.with(patch, work)) {
-            for (TestIdentifier one : cases) {
-                TestExecutionResult result =
-                        mutant.run(selectUniqueId(one.getUniqueId())).get(one);
-                if (result != null && result.getStatus() == Status.FAILED) {
-                    String symptom = symptom(name, result.getThrowable().orElseThrow());
-                    Files.writeString(REPORT, "%s: %.160s%n".formatted(name, symptom), StandardOpenOption.APPEND);
-                    return;
+            boolean hasMore = true;
+            for (int index = 0; hasMore; index++) {
+                var cases = mutant.run(select(test, index));
+                cases.keySet().removeIf(TestIdentifier::isContainer);
+                for (var one : cases.entrySet()) {
+                    if (one.getValue().getStatus() == Status.FAILED) {
+                        String symptom =
+                                symptom(name, one.getValue().getThrowable().orElseThrow());
+                        runControl(name, one.getKey().getUniqueIdObject());
+                        Files.writeString(REPORT, "%s: %.160s%n".formatted(name, symptom), StandardOpenOption.APPEND);
+                        return;
+                    }
                 }
+                hasMore = !cases.isEmpty() && !test.isAnnotationPresent(Test.class);
             }
         }
-        fail(name + " isn't caught by " + patch.test().getName());
+        fail(name + " isn't caught by " + test.getName());
     }
 
-    private static List<TestIdentifier> runControl(Method test) {
+    /** Selects one case of a test that has several, so that a run ends with the first that fails. */
+    private static DiscoverySelector select(Method test, int index) {
         String parameters =
                 Stream.of(test.getParameterTypes()).map(Class::getName).collect(Collectors.joining(","));
-        var results = control.run(selectMethod(test.getDeclaringClass().getName(), test.getName(), parameters));
-        for (TestExecutionResult result : results.values()) {
-            result.getThrowable().ifPresent(cause -> fail(test.getName() + " doesn't pass without a patch", cause));
+        DiscoverySelector all = selectMethod(test.getDeclaringClass().getName(), test.getName(), parameters);
+        return test.isAnnotationPresent(Test.class) ? all : selectIteration(all, index);
+    }
+
+    private static void runControl(String name, UniqueId failed) {
+        if (!PASSED.contains(failed)) {
+            for (TestExecutionResult result :
+                    control.run(selectUniqueId(failed)).values()) {
+                result.getThrowable()
+                        .ifPresent(cause -> fail("the test of " + name + " doesn't pass without the patch", cause));
+            }
+            PASSED.add(failed);
         }
-        return results.keySet().stream().filter(TestIdentifier::isTest).toList();
     }
 
     /** The innermost cause. Classes that don't fit together, or a JVM without memory, show nothing about the test. */
