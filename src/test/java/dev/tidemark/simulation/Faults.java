@@ -1,5 +1,8 @@
 package dev.tidemark.simulation;
 
+import dev.tidemark.simulation.machine.Dice;
+import java.util.Objects;
+import dev.tidemark.simulation.machine.SimulatedMachine;
 import dev.tidemark.archive.data.Disk;
 import dev.tidemark.event.id.StreamName;
 import dev.tidemark.livelog.FakeLiveLog;
@@ -17,81 +20,96 @@ import java.util.List;
  * <li>Redis is unreachable, slow or full; connections break, and their commands arrive late or never, also the ends of streams alone.
  * <li>Redis comes back empty or older, while the owner runs or is down. An older state is never from before the owner's machine was started.
  * <li>The tier fails all requests or some, or one kind of write. The disk is full, or forces fail. The clock jumps.
+ * <li>A node is paused, drained, or cut off from the table or from other nodes. Links break. Segments arrive long after their uploads failed.
+ * <li>Redis fails over to a replica that lags, and that no append has waited for.
  * </ul>
  */
 final class Faults {
     private static final long HOUR_MS = 3_600_000;
 
     private final World world;
-    private final Plan plan;
+    private final Dice dice; private final Plan plan;
     private final Site site;
     private final Model model;
-    private FakeLiveLog.Image older;
+    private Runnable older;
     private long savedBootId;
     private long redisTroubledUntilMs;
 
     Faults(World world, Plan plan, Site site, Model model) {
         this.world = world;
-        this.plan = plan;
+        dice = world.faultDice; this.plan = plan;
         this.site = site;
         this.model = model;
         world.redisReports.fsync = plan.loss() == Plan.Loss.NEWEST ? "everysec" : "always";
     }
 
     /** Begins a fault that the owner lives through, or dies of later. */
-    void disturb() {
-        switch (world.random.nextInt(13)) {
-            case 0, 1 -> redisOutage(world.random.nextInt(5_000));
+    void disturb() { switch (dice.nextInt(plan.inCluster() ? 15 : 13)) {
+            case 0, 1 -> redisOutage(dice.nextInt(5_000));
             case 2 -> breakConnections();
             case 3 ->
                 redisFault(
                         "Redis is full",
-                        world.random.nextInt(5_000),
+                        dice.nextInt(5_000),
                         () -> {
                             world.redisReports.isFull = true;
-                            world.redis.refuse(LiveLogException.Kind.OUT_OF_MEMORY, FakeLiveLog.Command.APPEND);
+                            world.prefixes.forEach(keys -> keys.refuse(LiveLogException.Kind.OUT_OF_MEMORY, FakeLiveLog.Command.APPEND));
                         },
                         () -> {
                             world.redisReports.isFull = false;
-                            world.redis.accept();
+                            world.prefixes.forEach(FakeLiveLog::accept);
                         });
-            case 4 -> tierOutage(world.oneOf(List.of(20, 100)));
+            case 4 -> tierOutage(dice.oneOf(List.of(20, 100)));
             case 5 ->
                 during(
                         "the disk is full",
-                        world.random.nextInt(10_000),
-                        () -> world.freeBytes = world.oneOf(List.of(2L, 20L, 40L, 60L)) << 20,
+                        dice.nextInt(10_000),
+                        () -> world.freeBytes = dice.oneOf(List.of(2L, 20L, 40L, 60L)) << 20,
                         () -> world.freeBytes = World.ROOMY_BYTES);
             case 6 ->
                 during(
                         "forces fail",
-                        world.random.nextInt(5_000),
+                        dice.nextInt(5_000),
                         () -> world.failingForcesPercent = 40,
                         () -> world.failingForcesPercent = 0);
             case 7 -> stepClock();
-            case 8 -> site.owner.machine.killAfterWrites(world.random.nextInt(8));
+            case 8 -> site.owner.machine.killAfterWrites(dice.nextInt(8));
             case 9 ->
                 redisFault(
                         "Redis responds late",
-                        world.random.nextInt(1_000),
-                        () -> world.redis.holdReplies(FakeLiveLog.Command.APPEND),
-                        world.redis::deliver);
+                        dice.nextInt(1_000),
+                        () -> world.prefixes.forEach(keys -> keys.holdReplies(FakeLiveLog.Command.APPEND)),
+                        () -> world.prefixes.forEach(FakeLiveLog::deliver));
             case 10 ->
                 redisFault(
                         "the writes of ends are lost",
-                        world.random.nextInt(5_000),
+                        dice.nextInt(5_000),
                         () -> world.redisReports.losesEnds = true,
                         () -> world.redisReports.losesEnds = false);
             case 11 ->
                 during(
                         "the tier refuses some writes",
-                        world.random.nextInt(10_000),
+                        dice.nextInt(10_000),
                         () -> world.refusedWrites =
-                                world.oneOf(List.of("put s/.*json", "put s/.*seg", "put s/!.*", "put deleted/.*")),
+                                dice.oneOf(List.of("put s/.*json", "put s/.*seg", "put s/!.*", "put deleted/.*")),
                         () -> world.refusedWrites = "");
-            default -> loseRedis();
-        }
-    }
+            case 12 -> loseRedis();
+case 13 -> during("uploads are late", dice.nextInt(10_000), () -> world.uploadsLateByMs = 1 + dice.nextInt(25_000), () -> world.uploadsLateByMs = 0);
+default -> { saveRedis(); world.time.run(dice.nextInt(1_000)); loseRedis(); } } }
+
+/** Begins a fault of one node among several. Clients go on meanwhile. */
+void disturbNode() {
+ Owner node = dice.oneOf(site.processes);
+ SimulatedMachine machine = node.machine;
+ int ms = dice.nextInt(8_000);
+ switch (dice.nextInt(6)) {
+  case 0, 1 -> during("a node is paused", ms, machine::pause, machine::wake);
+  case 2 -> during("a node is cut off from the table", ms, () -> machine.isCutFromTable = true, () -> machine.isCutFromTable = false);
+  case 3 -> during("a node is cut off from the others", ms, () -> world.links.isolate(machine), () -> world.links.rejoin(machine));
+  case 4 -> during("links break", ms % 10, () -> {}, () -> world.links.cut(machine));
+  default -> { if (new Operator(world, site, model).drain(node, !dice.oneIn(3))) { world.note("a drain"); } }
+ }
+}
 
     private void during(String fault, long ms, Runnable begin, Runnable end) {
         world.note(fault);
@@ -120,8 +138,8 @@ final class Faults {
                 "Redis is unreachable",
                 ms,
                 () -> {
-                    world.redis.away();
-                    world.redis.forgetLate();
+                    world.prefixes.forEach(FakeLiveLog::away);
+                    world.prefixes.forEach(FakeLiveLog::forgetLate);
                     // Writers get a whole finish_after_idle from the end of an outage, as far as the owner can notice
                     // it.
                     for (History stream : model.all()) {
@@ -131,26 +149,26 @@ final class Faults {
                         }
                     }
                 },
-                world.redis::back);
+                () -> world.prefixes.forEach(FakeLiveLog::back));
     }
 
     private void breakConnections() {
         redisFault(
-                "connections break", world.random.nextInt(150), world.redis::dropConnections, world.redis::arriveLate);
+                "connections break", dice.nextInt(150), () -> world.prefixes.forEach(FakeLiveLog::dropConnections), () -> world.prefixes.forEach(FakeLiveLog::arriveLate));
     }
 
     private void tierOutage(int percent) {
         if (plan.hasTier()) {
             during(
                     "the tier fails",
-                    2_000 + world.random.nextInt(15_000),
+                    2_000 + dice.nextInt(15_000),
                     () -> world.failingRequestsPercent = percent,
                     () -> world.failingRequestsPercent = 0);
         }
     }
 
     private void stepClock() {
-        long ms = world.random.nextInt(9_000);
+        long ms = dice.nextInt(9_000);
         if (plan.clockGoesBack()) {
             world.note("the clock goes back");
             site.trouble(3 * ms);
@@ -158,7 +176,7 @@ final class Faults {
             world.time.stepClock(-3 * ms);
         } else {
             world.note("the clock jumps ahead");
-            world.time.stepClock(world.oneIn(3) ? 2 * HOUR_MS : ms);
+            world.time.stepClock(dice.oneIn(3) ? 2 * HOUR_MS : ms);
         }
     }
 
@@ -166,7 +184,7 @@ final class Faults {
     void saveRedis() {
         if (plan.loss() == Plan.Loss.NEWEST) {
             world.trace("Redis saves");
-            older = world.redis.image();
+            older = world.saveRedis();
             savedBootId = world.bootId;
         }
     }
@@ -177,14 +195,14 @@ final class Faults {
         }
         older = savedBootId == site.owner.machine.bootId() ? older : null;
         world.note(older == null ? "Redis loses everything" : "Redis comes back older");
-        world.redis.restore(older == null ? new FakeLiveLog().image() : older);
+        Objects.requireNonNullElse(older, world::emptyRedis).run();
         model.lose(false);
         site.trouble(0);
     }
 
     /** Ends the owner in some way, and starts the next one. */
     void replaceOwner(Runnable traffic) throws IOException {
-        int way = plan.loss() == Plan.Loss.QUEUE_END && !world.oneIn(4) ? 6 : world.random.nextInt(8);
+        int way = plan.loss() == Plan.Loss.QUEUE_END && !dice.oneIn(4) ? 6 : dice.nextInt(8);
         if (plan.inCluster() && way < 2) {
             site.handOver(traffic);
         } else if (plan.inCluster() && way == 2) {
@@ -194,7 +212,7 @@ final class Faults {
             startAgain();
         } else if (plan.losesPower() && way < 5) {
             traffic.run();
-            site.owner.machine.killAfterWrites(world.random.nextInt(6));
+            site.owner.machine.killAfterWrites(dice.nextInt(6));
             world.time.runUntil(() -> !site.owner.machine.isAlive(), 12_000);
             site.kill(true);
             startAgain();
@@ -204,7 +222,7 @@ final class Faults {
                 world.runUntil(
                         plan.loss() == Plan.Loss.QUEUE_END
                                 ? "rest"
-                                : world.oneOf(List.of("append", "trim", "trim", "rest", "put")),
+                                : dice.oneOf(List.of("append", "trim", "trim", "rest", "put")),
                         12_000);
             }
             crash();
@@ -212,7 +230,7 @@ final class Faults {
     }
 
     void crash() throws IOException {
-        site.kill(!plan.inCluster() && world.oneIn(2));
+        site.kill(!plan.inCluster() && dice.oneIn(2));
         startAgain();
     }
 
@@ -220,7 +238,7 @@ final class Faults {
         if (plan.loss() == Plan.Loss.QUEUE_END && site.owner.machine.damageQueue("third", 0)) {
             world.note("an entry of the shared queue is damaged");
             model.damageYoungStreams();
-        } else if (plan.loss() == Plan.Loss.NOTHING && !plan.inCluster() && world.oneIn(8)) {
+        } else if (plan.loss() == Plan.Loss.NOTHING && !plan.inCluster() && dice.oneIn(8)) {
             world.note("the index of the shared queue is lost");
             Disk.deleteTree(
                     site.owner.machine.remains().resolve("archive").resolve(StreamName.SHARED_INDEX.diskName()));
@@ -229,10 +247,9 @@ final class Faults {
 
     /** Kills the owner and Redis. The next owners may die too, before a client has come. */
     void dieWithRedis(boolean losesPower) throws IOException {
-        site.kill(losesPower);
-        loseRedis();
+        site.kill(losesPower && !plan.inCluster()); loseRedis();
         site.start();
-        for (int left = world.random.nextInt(4); left > 0; left--) {
+        for (int left = dice.nextInt(4); left > 0; left--) {
             site.kill(false);
             site.start();
         }
@@ -241,27 +258,27 @@ final class Faults {
     private void loseMachine() throws IOException {
         world.note("the machine is lost");
         Disk.deleteTree(site.owner.machine.remains());
-        world.redis.restore(new FakeLiveLog().image());
+        world.emptyRedis();
         model.lose(true);
     }
 
     private void startAgain() throws IOException {
 
-        if (world.oneIn(6)) {
-            world.note("hours pass");
-            world.time.run(2 * HOUR_MS + world.random.nextInt((int) HOUR_MS));
+        if (dice.oneIn(6)) {
+            site.killAll(); world.note("hours pass");
+            world.time.run(2 * HOUR_MS + dice.nextInt((int) HOUR_MS));
         }
         damageQueue();
-        world.trace(world.redis.packs.choose(world.random));
+        world.trace(world.redis.packs.choose(dice));
         if (plan.kind() == Plan.Kind.SERVER_WITH_TIER
                 && plan.loss() == Plan.Loss.EVERYTHING
-                && world.oneIn(5)
+                && dice.oneIn(5)
                 && !site.isUnknownToTier()) {
             loseMachine();
-        } else if (world.oneIn(3)) {
+        } else if (dice.oneIn(3)) {
             loseRedis();
         }
-        if (world.oneIn(plan.inCluster() ? 3 : 6)) {
+        if (dice.oneIn(plan.inCluster() ? 3 : 6)) {
             tierOutage(100);
         }
         site.start();

@@ -1,5 +1,12 @@
 package dev.tidemark.simulation;
 
+import com.google.errorprone.annotations.CanIgnoreReturnValue;
+import dev.tidemark.event.chunk.Chunk;
+import io.vertx.core.Context;
+import java.util.NavigableSet;
+import dev.tidemark.read.ReadRequest;
+import java.nio.charset.StandardCharsets;
+import java.util.TreeSet;
 import dev.tidemark.event.chunk.Slice;
 import dev.tidemark.event.id.Cursor;
 import dev.tidemark.event.id.Gap;
@@ -17,118 +24,148 @@ import io.vertx.core.Vertx;
 import java.util.ArrayList;
 import java.util.List;
 
-/** A subscriber that stalls at times, and resumes from its last event at each new owner. It gets every event once and in order, or a gap. */
+
+/**
+ * A reader that resumes from its last cursor, at any node, in either view, by subscriptions and by ranges. It stalls at times. It gets every
+ * event once or a gap, and the final ones in order.
+ */
 final class Follower {
-    private final World world;
-    private final Site site;
-    private final History stream;
+    private final World world; private final Site site; private final History stream;
     private final List<Gap> gaps = new ArrayList<>();
-    private Position at = Position.ZERO;
+
+    /** The ranges that this reader hasn't asked for. */
+    private final List<Gap> skipped = new ArrayList<>();
+
+    final NavigableSet<Position> got = new TreeSet<>();
+
+    /** Null before the first event. */
+    private Cursor cursor;
+
+    private Position passed = Position.ZERO;
     private Session session;
 
-    Follower(World world, Site site, History stream) {
-        this.world = world;
-        this.site = site;
-        this.stream = stream;
+    Follower(World world, Site site, History stream) { this.world = world; this.site = site; this.stream = stream; }
+
+    private View anyView() { return world.oneIn(2) ? View.LIVE : View.SEALED; }
+
+    /** Goes on in some way. */
+    void goOn() {
+        if (world.oneIn(4)) { var unused = read(anyView(), 1 + world.random.nextInt(20)); }
+        else { follow(site.any(), 1 + world.random.nextInt(6_000), anyView(), world.oneIn(4) ? SubscribeRequest.Slow.SKIP : SubscribeRequest.Slow.ARCHIVE); }
     }
 
-    /** Subscribes for some time, in place of an earlier subscription. */
-    void follow(long ms) {
-        Session next = new Session();
+    void follow(long ms) { follow(site.any(), ms, anyView(), SubscribeRequest.Slow.ARCHIVE); }
+
+    /** Subscribes for some time, in place of an earlier request. */
+    @CanIgnoreReturnValue
+    Session follow(Owner via, long ms, View view, SubscribeRequest.Slow slow) { return follow(via, ms, new SubscribeRequest(cursor == null ? "earliest" : cursor.toString(), -1, view, false, slow)); }
+
+    @CanIgnoreReturnValue
+    Session follow(Owner via, long ms, SubscribeRequest request) {
+        Session next = new Session(request.view());
+        next.beginsLate = request.after() == null;
         session = next;
-        String after = at.equals(Position.ZERO) ? "earliest" : new Cursor(stream.id.generation(), at).toString();
-        var unused = site.send("follow " + stream.id + " after " + at, backend -> {
-            next.subscription = backend.reads()
-                    .subscribe(
-                            stream.kind.stream,
-                            new SubscribeRequest(after, -1, View.SEALED, false, SubscribeRequest.Slow.ARCHIVE),
-                            next);
-            return Future.succeededFuture(
-                    Vertx.currentContext().owner().setTimer(ms, over -> next.subscription.close()));
+        var unused = site.sendVia(via, "follow " + stream.id + " after " + passed + " " + request.view(), backend -> {
+            next.loop = Vertx.currentContext();
+            next.subscription = backend.reads().subscribe(stream.kind.stream, request, next);
+            return Future.succeededFuture(next.loop.owner().setTimer(ms, over -> next.subscription.close()));
         });
+        return next;
+    }
+
+    /** Reads one page, in place of an earlier request. */
+    Future<?> read(View view, int limit) {
+        Session next = new Session(view);
+        session = next;
+        ReadRequest request = new ReadRequest(cursor == null ? null : cursor.toString(), null, null, null, limit, false, view, true);
+        return site.send("resume " + stream.id + " after " + passed + " " + view, backend -> backend.reads().scan(stream.kind.stream, request).compose(scan -> scan.next(limit, 1 << 16)))
+            .onSuccess(page -> {
+                next.isOfStream = page.cursor().generation().equals(stream.id.generation());
+                page.gaps().forEach(gap -> next.gap(gap, Position.ZERO));
+                next.take(page.events());
+                if (next.counts() && cursor != null && world.oneIn(2)) { moveTo(page.cursor()); }
+            });
+    }
+
+    private void moveTo(Cursor next) {
+        cursor = next;
+        pass(next.position());
+        passed = Position.max(passed, next.position());
+        stream.sealed(passed);
     }
 
     /** Checks that nothing is left to deliver up to a position. */
     void pass(Position through) {
-        if (through.isAfter(at)) {
-            stream.events
-                    .subMap(at, false, through, true)
-                    .keySet()
-                    .forEach(id -> stream.miss("a follower", id, gaps, at.equals(Position.ZERO)));
+        if (through.isAfter(passed)) {
+            stream.events.subMap(passed, false, through, true).keySet().stream()
+                .filter(id -> !got.contains(id) && !History.liesIn(skipped, id))
+                .forEach(id -> stream.miss("a follower", id, gaps, got.floor(id) == null));
         }
     }
 
-    private final class Session implements Subscriber {
-        private final Position due =
-                stream.events.isEmpty() || !stream.kind.arrivesInOrder() ? Position.ZERO : stream.events.lastKey();
-        private Subscription subscription;
-        private boolean isOfStream;
-        private boolean stalls;
+    final class Session implements Subscriber {
+        private final View view;
+        private final Position due = stream.events.isEmpty() || !stream.kind.arrivesInOrder() ? Position.ZERO : stream.events.lastKey();
+        private Context loop; private Subscription subscription; private boolean isOfStream; private boolean beginsLate; private int stalls; private int stallsLeft = 3;
 
-        private boolean counts() {
-            return isOfStream && equals(session);
+        boolean isCaughtUp;
+
+        /** Null unless the server has ended the subscription. */
+        Problem end;
+
+        Session(View view) { this.view = view; }
+
+        private boolean counts() { return isOfStream && equals(session); }
+
+        /** Takes nothing for a while. */
+        void stall(long ms) {
+            stalls++;
+            world.time.after(ms, () -> loop.runOnContext(over -> { if (--stalls == 0) { subscription.drained(); } }));
         }
 
-        @Override
-        public void hello(StreamId id, Cursor cursor, Seam seam) {
+        @Override public void hello(StreamId id, Cursor start, Seam seam) {
             isOfStream = id.equals(stream.id);
+            if (beginsLate) { skipped.add(new Gap(Position.ZERO, start.position(), Gap.Reason.SKIPPED)); }
         }
 
-        @Override
-        public void events(List<Slice> events) {
-            for (Position id : counts() ? stream.see(events) : List.<Position>of()) {
-                world.trace("< followed " + stream.id + " " + id);
-                world.count("followed events");
-                world.check(id.isAfter(at), "a follower of %s gets %s after %s", stream.id, id, at);
-                pass(id.previous());
-                at = id;
-                stream.settled = Position.max(stream.settled, id);
-            }
-            if (!stalls && world.oneIn(6)) {
-                stalls = true;
-                Vertx.currentContext().owner().setTimer(1 + world.random.nextInt(1_500), over -> {
-                    stalls = false;
-                    subscription.drained();
-                });
-            }
+        @Override public void events(List<Slice> events) {
+            take(events);
+            if (writable() && world.oneIn(6) && stallsLeft-- > 0) { stall(1 + world.random.nextInt(1_500)); }
         }
 
-        @Override
-        public void gap(Gap gap, Position earliest) {
+        private void take(List<Slice> events) {
+            if (!counts()) { return; }
+            var unused = stream.see(events);
+            for (Slice slice : events) { for (int i = slice.from(); i < slice.to(); i++) { take(slice.chunk(), i); } }
+        }
+
+        private void take(Chunk chunk, int index) {
+            Position id = chunk.position(index);
+            Cursor after = Cursor.parseOrNull(new String(chunk.slab(), chunk.cursorAt(index), chunk.cursorLength(index), StandardCharsets.US_ASCII));
+            world.trace("< followed " + stream.id + " " + id + " at " + after.position() + after.floors());
+            world.count("followed events");
+            world.check(got.add(id) && id.isAfter(passed), "a follower of %s gets %s twice, or after %s", stream.id, id, passed);
+            world.check(view == View.LIVE || !chunk.provisional(index), "the sealed view of %s has %s", stream.id, id);
+            world.check(chunk.provisional(index) == id.isAfter(after.position()), "the mark of %s doesn't fit its cursor", id);
+            moveTo(after);
+            if (skipped.isEmpty() && !chunk.provisional(index)) { stream.settled = Position.max(stream.settled, id); }
+        }
+
+        @Override public void gap(Gap gap, Position earliest) {
             if (counts()) {
                 world.trace("< followed " + stream.id + " " + gap);
-                stream.seeGaps(List.of(gap));
-                gaps.add(gap);
+                if (gap.reason() == Gap.Reason.SKIPPED) { world.count("skips"); skipped.add(gap); } else { stream.seeGaps(List.of(gap)); gaps.add(gap); }
             }
         }
 
-        @Override
-        public void caughtUp(Cursor cursor) {
-            if (counts()) {
-                pass(due);
-            }
-        }
+        @Override public void caughtUp(Cursor at) { isCaughtUp = true; sealed(due); }
 
-        @Override
-        public void sealed(Position through) {
-            if (counts()) {
-                pass(through);
-            }
-        }
+        @Override public void sealed(Position through) { if (counts()) { pass(through); } }
 
-        @Override
-        public void fellBehind(Cursor cursor) {
-            world.count("followers that fell behind");
-        }
+        @Override public void fellBehind(Cursor at) { world.count("followers that fell behind"); }
 
-        @Override
-        public void closed(Problem problem, Cursor cursor) {
-            world.trace("< closed " + stream.id + " " + problem.kind());
-        }
+        @Override public void closed(Problem problem, Cursor at) { end = problem; world.trace("< closed " + stream.id + " " + problem.kind()); }
 
-        @Override
-        public boolean writable() {
-            return !stalls;
-        }
+        @Override public boolean writable() { return stalls == 0; }
     }
 }

@@ -1,5 +1,6 @@
 package dev.tidemark.simulation;
 
+import java.util.Comparator;
 import dev.tidemark.event.id.Gap;
 import dev.tidemark.event.id.StreamId;
 import dev.tidemark.simulation.machine.World;
@@ -27,11 +28,11 @@ final class GapEnds {
     /** The ranges of rising gaps. Parts that touch each other count as one, because pages cut them. */
     static List<Gap> ranges(List<Gap> gaps) {
         List<Gap> ranges = new ArrayList<>();
-        for (Gap gap : gaps) {
-            Gap range = new Gap(gap.from(), gap.to(), gap.reason());
-            boolean touches = !ranges.isEmpty()
+        for (Gap gap : gaps.stream().sorted(Comparator.comparing(Gap::member)).toList()) {
+            Gap range = new Gap(gap.from(), gap.to(), gap.reason()).of(gap.member());
+            boolean touches = !ranges.isEmpty() && gap.member() == ranges.get(ranges.size() - 1).member()
                     && !gap.from().isAfter(ranges.get(ranges.size() - 1).to());
-            ranges.add(touches ? ranges.remove(ranges.size() - 1).and(range) : range);
+            ranges.add(touches ? ranges.remove(ranges.size() - 1).and(range).of(gap.member()) : range);
         }
         return ranges;
     }

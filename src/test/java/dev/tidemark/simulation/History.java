@@ -1,5 +1,6 @@
 package dev.tidemark.simulation;
 
+import dev.tidemark.event.id.EventId;
 import dev.tidemark.event.Event;
 import dev.tidemark.event.Finish;
 import dev.tidemark.event.chunk.Slice;
@@ -26,9 +27,15 @@ final class History {
         /** Null until the event is acknowledged or read. */
         Position id;
 
-        long knownMs;
+        /** The final position of the stream when the event was first sent. */
+Position above = Position.ZERO;
+
+long knownMs;
         boolean isRefused;
         boolean mayBeLost;
+/** True if the tier has the event, although other members may lack earlier ones. */
+boolean isCopied;
+
         /** True if a repeat was under way when Redis lost the event, and with it the key. */
         boolean isForgotten;
 
@@ -68,7 +75,10 @@ final class History {
     /** A reader has got all events up to here in their final order. */
     Position settled = Position.ZERO;
 
-    Position finish;
+    /** The highest position that a response has called final. Later appends get higher ids. */
+Position sealed = Position.ZERO;
+
+Position finish;
 
     boolean isGone;
     /** True if a deletion had no response, or the record may be lost. */
@@ -122,7 +132,7 @@ final class History {
                 at);
         world.check(at.isAfter(settled) || event.mayBeLost, "%s gets %s below its final position %s", id, at, settled);
         world.check(finish == null || at.isBefore(finish) || mayHaveGap, "%s has %s after its finish", id, at);
-        event.id = at;
+        world.check(at.isAfter(event.above) || mayBeGone || mayHaveGap, "%s gets %s below the sealed position %s", id, at, event.above); event.id = at;
         event.knownMs = world.time.elapsedMs();
         events.put(at, event);
     }
@@ -170,7 +180,9 @@ final class History {
                 !end.reason().equals(Finish.IDLE) || isDue || mayHaveGap, "%s has finished early, at %s", id, end.id());
     }
 
-    /** Checks that each gap has a cause. */
+    void sealed(Position through) { sealed = Position.max(sealed, through); }
+
+/** Checks that each gap has a cause. */
     void seeGaps(List<Gap> gaps) {
         for (Gap gap : gaps) {
             world.count("gaps: " + gap.reason());
@@ -209,6 +221,6 @@ final class History {
     }
 
     static boolean liesIn(List<Gap> gaps, Position event) {
-        return gaps.stream().anyMatch(gap -> event.isAfter(gap.from()) && !event.isAfter(gap.to()));
+        return gaps.stream().anyMatch(gap -> event.isAfter(gap.from()) && !event.isAfter(gap.to()) && (gap.member() == Gap.NO_MEMBER || gap.member() == EventId.of(event).node()));
     }
 }

@@ -83,7 +83,7 @@ final class Model {
     /** Checks which incarnation the shard has, without using it. Null if there is none. */
     History look(StreamKind kind) {
         LiveStream stream = site.find(kind.stream);
-        History present = stream == null
+        History present = stream == null || (stream.membership() != null && !stream.membership().isLive())
                 ? null
                 : Objects.requireNonNullElseGet(of(stream.id().generation()), () -> created(kind, stream.id()));
         for (History other : all()) {
@@ -155,7 +155,7 @@ final class Model {
 
     private void restart(int shard) {
         for (History stream : all()) {
-            stream.mayHaveGap |= stream.hadRefusal && !stream.kind.arrivesInOrder();
+            stream.mayHaveGap |= stream.hadRefusal && !stream.kind.isFinalWhenRead();
             if (lostSinceStart.get(shard)) {
                 // A start can't tell which streams are newer than the loss. Only memory had some records of groups.
                 stream.mayHaveGap = true;
@@ -175,7 +175,7 @@ final class Model {
         for (History stream : all()) {
             stream.mayHaveGap = true;
             stream.folded = onlyTier ? stream.copied : stream.folded;
-            stream.events.tailMap(stream.folded, false).values().forEach(event -> event.mayBeLost = true);
+            stream.events.tailMap(stream.folded, false).values().forEach(event -> event.mayBeLost |= !event.isCopied);
             stream.groups.values().forEach(GroupHistory::doubt);
             if (diskToo) {
                 stream.groups.values().forEach(group -> {
@@ -195,7 +195,10 @@ final class Model {
                         .forEach(event -> event.isForgotten |= event.mayBeLost && event.attemptsUnderWay > 0));
     }
 
-    void damageYoungStreams() {
+    /** Notes that only a backup is left, which has each stream up to a position, and no groups. */
+void restore(Map<History, Position> saved) { saved.forEach((stream, through) -> { stream.copied = through; stream.events.values().forEach(event -> event.isCopied = false); }); lose(true); }
+
+void damageYoungStreams() {
         losses++;
         for (History stream : all()) {
             if (stream.kind.arrivesInOrder()) {

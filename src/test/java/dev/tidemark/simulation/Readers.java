@@ -1,5 +1,8 @@
 package dev.tidemark.simulation;
 
+import java.util.stream.IntStream;
+import dev.tidemark.read.PositionRange;
+import dev.tidemark.read.TailAnswer;
 import dev.tidemark.backend.Backend;
 import dev.tidemark.event.chunk.Slice;
 import dev.tidemark.event.filter.Filter;
@@ -63,7 +66,7 @@ record Readers(World world, Site site) {
                         what,
                         backend -> (filters
                                         ? search(backend, stream).scan(request)
-                                        : backend.reads().scan(stream.kind.stream, request))
+                                        : view == View.SEALED && world.oneIn(2) ? backend.reads().scan(stream.kind.stream, new PositionRange(after, Position.MAX, Long.MAX_VALUE, descending)) : backend.reads().scan(stream.kind.stream, request))
                                 .compose(scan -> pull(stream, scan, descending, got)))
                 .map(end -> {
                     world.trace("< " + what + ": " + got.ids.size() + " " + got.gaps + " " + got.complete);
@@ -85,7 +88,7 @@ record Readers(World world, Site site) {
                                 "%s ignores its filter",
                                 what);
                         for (Position id :
-                                view == View.LIVE || stream.kind.arrivesInOrder() ? due : due.headSet(last)) {
+                                view == View.LIVE || stream.kind.isFinalWhenRead() ? due : due.headSet(last)) {
                             if (!seen.contains(id)) {
                                 stream.miss("a read", id, got.gaps, fromStart && seen.floor(id) == null);
                             }
@@ -108,11 +111,10 @@ record Readers(World world, Site site) {
 
     /** False if retention or refused appends may change the gaps, or if a fault has kept a loss from being stored. */
     private boolean hasFixedGaps(History stream) {
-        return stream.kind.arrivesInOrder()
+        return stream.kind.isFinalWhenRead()
                 && stream.kind != StreamKind.AGING
                 && site.isServed()
-                && site.owner.shard().streams().find(stream.kind.stream) instanceof KeeperStream kept
-                && kept.isLossStored(0);
+                && IntStream.range(0, stream.kind.members()).allMatch(member -> site.shard(site.shardOf(stream.kind.stream, member)).streams().find(stream.kind.stream) instanceof KeeperStream kept && kept.isLossStored(0));
     }
 
     private Future<Void> pull(History stream, Reads.Scan scan, boolean descending, Pages got) {
@@ -158,15 +160,16 @@ record Readers(World world, Site site) {
                 Filter.parse(History.FILTER),
                 client,
                 new SearchFigures(),
-                site.owner.machine.memory().clients);
+                site.processes.stream().filter(process -> process.backend() == backend).findAny().orElseThrow().machine.memory().clients);
     }
 
-    void tail(History stream) {
-        int wanted = 1 + world.random.nextInt(12);
+    void tail(History stream) { var unused = tail(stream, 1 + world.random.nextInt(12), stream.kind.isFinalWhenRead() && world.oneIn(2) ? View.SEALED : View.LIVE); }
+
+Future<TailAnswer> tail(History stream, int wanted, View view) {
         List<Position> due = List.copyOf(stream.events.keySet());
-        site.send(
+        return site.send(
                         "tail " + wanted + " of " + stream.id,
-                        backend -> backend.reads().tail(stream.kind.stream, wanted, View.LIVE, 1 << 20))
+                        backend -> backend.reads().tail(stream.kind.stream, wanted, view, 1 << 20))
                 .onSuccess(tail -> {
                     if (!tail.stream().equals(stream.id)) {
                         return;
@@ -188,7 +191,7 @@ record Readers(World world, Site site) {
                                 stream.id,
                                 id);
                     }
-                    world.count("tails");
+                    if (view == View.SEALED && tail.complete()) { stream.sealed(tail.cursor().position()); } world.count("tails");
                 });
     }
 }

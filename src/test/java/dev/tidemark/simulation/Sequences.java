@@ -75,7 +75,7 @@ final class Sequences {
         DurableRequest request = new DurableRequest(
                 name, ContentType.JSON, null, Buffer.buffer(event.payload), bodies.share(() -> {}), false, "client#0");
         long sentMs = site.owner.machine.clock().wallMs();
-        return site.send("append " + event.number + " to " + stream.id + " in sequence " + sequence, backend -> {
+        return site.send(name, "append " + event.number + " to " + stream.id + " in sequence " + sequence, backend -> {
                     DurableWrites writes = backend.ingest().durable(name);
                     return find(writes, stream)
                             .compose(found ->
@@ -99,10 +99,9 @@ final class Sequences {
     void renew(History stream) {
         long sentMs = site.owner.machine.clock().wallMs();
         long losses = model.losses();
-        site.send(
-                        "renew " + stream.id,
+        site.send(stream.kind.stream, "renew " + stream.id,
                         backend -> find(backend.ingest().durable(stream.kind.stream), stream)
-                                .compose(site.owner.shard().streams()::renew))
+                                .compose(site.shard(site.shardOf(stream.kind.stream, 0)).streams()::renew))
                 .onSuccess(renewed -> {
                     world.count("renewals");
                     if (losses == model.losses()) {

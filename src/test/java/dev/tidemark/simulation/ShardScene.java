@@ -160,8 +160,7 @@ final class ShardScene extends ScriptedClient {
         start();
     }
 
-    void emptyRedis() {
-        world.redis.restore(new FakeLiveLog().image());
+    void emptyRedis() { world.emptyRedis();
         model.lose(false);
     }
 

@@ -1,5 +1,7 @@
 package dev.tidemark.simulation;
 
+import dev.tidemark.cluster.LocalShards;
+import dev.tidemark.shard.Shard;
 import dev.tidemark.archive.Archive;
 import dev.tidemark.archive.ArchiveTroubles;
 import dev.tidemark.event.id.Position;
@@ -21,11 +23,11 @@ import java.util.Map;
 import java.util.stream.Stream;
 
 /**
- * Runs the real shard on real files and a {@link SimulatedMachine}. A seed draws a {@link Plan}, the clients' requests, the {@link Faults} and
+ * Runs a real server, or real nodes, on real files and {@link SimulatedMachine}s. A seed draws a {@link Plan}, the clients' requests, the {@link Faults} and
  * the order of all tasks. The {@link Model} checks each response. In the end all faults heal, everything is read, and everything is deleted.
- * A single server that has lost nothing then gets a {@link SpoiledFile}.
+ * A single server that has lost nothing then gets a {@link SpoiledFile}. Some clusters are restored from a backup.
  *
- * <p>One thread shows no data races, and the fake Redis runs no Lua. There are no ports, and no spread or adopted streams.
+ * <p>One thread shows no data races, and the fake Redis runs no Lua. There are no ports, and no adopted streams.
  */
 final class ShardSimulation {
     private static final int STEPS = 110;
@@ -40,7 +42,7 @@ final class ShardSimulation {
     private final Writers writers;
     private final Readers readers;
     private final Consumers consumers;
-    private final Sequences sequences;
+    private final Sequences sequences; private final Operator operator;
     private final Map<StreamId, Follower> followers = new HashMap<>();
 
     ShardSimulation(World world, Path work) {
@@ -52,7 +54,7 @@ final class ShardSimulation {
         writers = new Writers(world, site, model);
         readers = new Readers(world, site);
         consumers = new Consumers(world, site, model);
-        sequences = new Sequences(world, site, model);
+        sequences = new Sequences(world, site, model); operator = new Operator(world, site, model);
     }
 
     /** @throws AssertionError if the shard breaks a promise */
@@ -83,10 +85,11 @@ final class ShardSimulation {
             if (!endsIdle) {
                 streams().forEach(readers::read);
             }
-            readEverything();
-            deleteEverything();
+            readEverything(); if (plan.inCluster()) { operator.checkStreams(streams());
+if (!streams().isEmpty() && world.faultDice.oneIn(4)) { operator.restoreAfter(this::burst, streams(), plan.shards() == 3 ? 4 : plan.shards()); readEverything(); } }
+deleteEverything();
             if (!plan.inCluster() && plan.loss() == Plan.Loss.NOTHING) {
-                site.owner.machine.killAfterWrites(Integer.MAX_VALUE);
+                
                 new SpoiledFile(new ScriptedClient(world, site), plan.hasTier()).run();
             }
         } finally {
@@ -112,16 +115,16 @@ final class ShardSimulation {
 
         model.age();
         List<ArchiveTroubles.Trouble> damage =
-                site.owner.shard().figures().archive().troubles().all();
+                site.shards().flatMap(shard -> shard.figures().archive().troubles().all().stream()).toList();
         world.check(
                 damage.isEmpty() || plan.loss() == Plan.Loss.QUEUE_END,
                 "an archive is damaged: %s",
                 damage.stream().map(ArchiveTroubles.Trouble::stream).toList());
-        if (site.owner.shard().figures().idleStreams().getAsInt() > 0) {
+        if (site.shards().anyMatch(shard -> shard.figures().idleStreams().getAsInt() > 0)) {
             world.count("steps with idle streams");
         }
         for (History stream : streams()) {
-            if (site.owner.shard().streams().find(stream.kind.stream) instanceof KeeperStream kept
+            if (site.find(stream.kind.stream) instanceof KeeperStream kept
                     && kept.isYoung()
                     && Files.exists(Archive.folderOf(site.data.resolve("archive"), stream.id))) {
                 world.count(kept.isIdle() ? "steps with an idle folder" : "steps with a folder and a row");
@@ -130,9 +133,11 @@ final class ShardSimulation {
     }
 
     private void step() throws IOException {
-        int dice = world.random.nextInt(100);
-        if (dice < 76) {
-            request(world.oneOf(plan.streams()));
+        int dice = world.faultDice.nextInt(100);
+// The first stream is the spread one, if there is any.
+StreamKind kind = plan.shards() > 1 && world.oneIn(4) ? plan.streams().get(0) : world.oneOf(plan.streams());
+site.aimAt(site.shardOf(kind.stream, world.faultDice.nextInt(kind.members())));
+if (dice < 4 && plan.processes() > 1) { burst(); faults.disturbNode(); } else if (dice < 76) { request(kind);
         } else if (dice < 88) {
             pause(world.random.nextInt(
                     !world.oneIn(10) ? 5_000 : plan.defaultLags() && world.oneIn(4) ? 450_000 : 40_000));
@@ -182,7 +187,7 @@ final class ShardSimulation {
         } else if (dice < 31 && dice >= 25 && kind.arrivesInOrder()) {
             appendStale(stream);
             sequences.append(stream, writers.newEvent(stream));
-        } else if (dice < 55) {
+        } else if (dice < 37 && site.any() instanceof Owner.OfNode node) { var unused = writers.store(stream, node, world.oneIn(2)); } else if (dice < 55) {
             writers.append(stream);
         } else if (dice < 58) {
             var unused = writers.fold(stream);
@@ -190,8 +195,7 @@ final class ShardSimulation {
             readers.read(stream);
         } else if (dice < 73) {
             readers.tail(stream);
-        } else if (dice < 78) {
-            follower(stream).follow(1 + world.random.nextInt(6_000));
+        } else if (dice < 81) { follower(stream).goOn();
         } else {
             var unused = consumers.use(stream);
         }
@@ -204,7 +208,7 @@ final class ShardSimulation {
     }
 
     private boolean isIdle(StreamKind kind) {
-        return site.owner.shard().streams().find(kind.stream).isIdle();
+        return site.find(kind.stream).isIdle();
     }
 
     private Follower follower(History stream) {
@@ -252,13 +256,13 @@ final class ShardSimulation {
 
     /** Waits until the shard has been calm for a while. */
     private void rest() throws IOException {
-        long endMs = world.time.elapsedMs() + 600_000;
+        site.processes.forEach(process -> process.machine.killAfterWrites(Integer.MAX_VALUE)); long endMs = world.time.elapsedMs() + 600_000;
         long sinceMs = world.time.elapsedMs()
                 + Math.max(
                         0,
                         Math.max(
                                         world.time.latestWallMs(),
-                                        site.owner.shard().figures().ids().startMs())
+                                        site.shards().mapToLong(shard -> shard.figures().ids().startMs()).max().orElseThrow())
                                 - world.time.wallMs());
         while (world.time.elapsedMs() < Math.max(sinceMs, site.calmSinceMs()) + REST_MS) {
             world.check(world.time.elapsedMs() < endMs, "the shard never gets its archives");
@@ -310,7 +314,9 @@ final class ShardSimulation {
         world.check(site.owner.await("a read", read) && read.result(), "%s can't be read without a fault", stream.id);
     }
 
-    private void deleteEverything() throws IOException {
+    private void checkFreed(ClientMemory memory) { world.check(memory.waiting() == 0 && memory.storageBytes() == 0, "readers still hold memory"); for (MemoryUse use : MemoryUse.values()) { world.check(memory.bytes(use) == 0, "memory for %s isn't freed", use); } }
+
+private void deleteEverything() throws IOException {
         streams().forEach(writers::delete);
         if (world.oneIn(2)) {
             world.time.run(world.random.nextInt(40));
@@ -322,19 +328,10 @@ final class ShardSimulation {
         streams().forEach(writers::delete);
         rest();
         world.check(streams().isEmpty(), "a stream can't be deleted");
-        ClientMemory memory = site.owner.machine.memory().clients;
-        world.check(memory.waiting() == 0 && memory.storageBytes() == 0, "readers still hold memory");
-        for (MemoryUse use : MemoryUse.values()) {
-            world.check(memory.bytes(use) == 0, "memory for %s isn't freed", use);
-        }
-        List<String> left = new ArrayList<>();
-        try (Stream<Path> files = Files.walk(site.data)) {
-            files.filter(Files::isRegularFile)
-                    .forEach(file -> left.add(site.data.relativize(file).toString()));
-        }
-        world.bucket.keySet().stream().filter(name -> name.endsWith(".seg")).forEach(left::add);
+        List<String> left = new ArrayList<>(); for (Owner process : site.processes) { checkFreed(process.machine.memory().clients); } for (int shard = 0; shard < plan.shards(); shard++) { site.aimAt(shard); Path data = plan.inCluster() ? site.data.resolve(LocalShards.folder(shard)) : site.data; try (Stream<Path> files = Files.walk(data)) { files.filter(Files::isRegularFile).forEach(file -> left.add(data.relativize(file).toString())); } }
+        world.folders.values().stream().flatMap(folder -> folder.keySet().stream()).filter(name -> name.endsWith(".seg") && !world.lateUploads.contains(name)).forEach(left::add);
         if (!model.hasLostData()) {
-            world.redis.image().keys().keySet().forEach(key -> left.add(key.toString()));
+            world.prefixes.forEach(keys -> keys.image().keys().keySet().forEach(key -> left.add(key.toString())));
         }
         left.removeIf(name -> plan.streams().stream().noneMatch(kind -> name.contains(kind.stream.value())));
         world.check(left.isEmpty(), "deleted streams have left %s", left);

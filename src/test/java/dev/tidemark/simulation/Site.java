@@ -46,7 +46,7 @@ final class Site {
     private static final long UNSERVED_MS_MAX = 120_000;
 
     private final World world;
-    private final Plan plan;
+    final Plan plan;
     private final Path work;
 
     /** The processes that haven't been cleared away. */
@@ -246,7 +246,10 @@ final class Site {
         return isServed() && !isInterim() ? Math.max(troubledUntilMs, startedMs) : Long.MAX_VALUE / 2;
     }
 
-    boolean isServed() {
+    /** True if a node may have sent a call twice since then, because a shard has moved or a link has broken. */
+boolean mayHaveRepeated(long sinceMs) { return plan.inCluster() && (sinceMs <= startedMs || sinceMs <= world.links.brokenMs); }
+
+boolean isServed() {
         for (int shard = 0; shard < plan.shards(); shard++) {
             if (!isServed(shard)) {
                 return false;

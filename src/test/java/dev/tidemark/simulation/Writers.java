@@ -1,5 +1,9 @@
 package dev.tidemark.simulation;
 
+import dev.tidemark.event.ContentType;
+import dev.tidemark.event.Event;
+import dev.tidemark.event.NewEvent;
+import dev.tidemark.ingest.ReadyEvents;
 import com.google.errorprone.annotations.CanIgnoreReturnValue;
 import dev.tidemark.event.id.EventId;
 import dev.tidemark.event.id.Position;
@@ -40,6 +44,10 @@ final class Writers {
         ProducerHeaders producer = ProducerHeaders.NONE;
         String eventTime;
         String finish;
+/** Negative if the producer or the connection chooses. */
+int member = -1;
+
+
         long sentMs;
         long losses;
         boolean isAcknowledged;
@@ -76,7 +84,7 @@ final class Writers {
         settings.put("tail_capacity", world.oneOf(List.of(1, 4, 1_000)));
         long sentMs = site.owner.machine.clock().wallMs();
         model.creating(kind);
-        return site.send("create " + kind, backend -> backend.ingest().put(kind.stream, settings))
+        return site.send(kind.stream, "create " + kind, backend -> backend.ingest().put(kind.stream, settings))
                 .onSuccess(put -> {
                     world.trace("< created " + put.stream().id());
                     if (put.created() && model.of(put.stream().id().generation()) == null) {
@@ -88,11 +96,11 @@ final class Writers {
     Future<?> change(History stream) {
         long value = Math.max(2, stream.setting) + 1;
         Map<String, Object> settings = new TreeMap<>(stream.kind.settings);
-        settings.put("live_max_events", value);
+        settings.put("live_max_events", value * stream.kind.members());
         if (stream.kind == StreamKind.EXPIRING || stream.mayBeGone) {
             model.creating(stream.kind);
         }
-        return site.send("change " + stream.id, backend -> backend.ingest().put(stream.kind.stream, settings))
+        return site.send(stream.kind.stream, "change " + stream.id, backend -> backend.ingest().put(stream.kind.stream, settings))
                 .onSuccess(put -> {
                     world.trace("< changed " + put.stream().id());
                     if (put.stream().id().equals(stream.id)) {
@@ -104,7 +112,7 @@ final class Writers {
 
     Future<?> delete(History stream) {
         stream.mayBeGone = true;
-        return site.send("delete " + stream.id, backend -> backend.ingest().delete(stream.kind.stream))
+        return site.send(stream.kind.stream, "delete " + stream.id, backend -> backend.ingest().delete(stream.kind.stream))
                 .onSuccess(deleted -> {
                     world.trace("< deleted " + stream.id);
                     model.deleted(stream);
@@ -112,7 +120,7 @@ final class Writers {
     }
 
     Future<?> fold(History stream) {
-        return site.send("fold " + stream.id, backend -> backend.folds().foldNow(stream.kind.stream))
+        return site.send(stream.kind.stream, "fold " + stream.id, backend -> backend.folds().foldNow(stream.kind.stream))
                 .onSuccess(watermark -> {
                     world.trace("< folded " + stream.id + " to " + watermark);
                     if (!stream.isGone) {
@@ -155,7 +163,22 @@ final class Writers {
         return () -> send(request);
     }
 
-    /** Repeats an earlier request with an idempotency key, which may be archived and trimmed by now. */
+    /** Appends events to one member of a spread stream, or to member 0 of another. Gives the id of the last. */
+Future<Position> appendTo(History stream, int member, int events) { Request request = newRequest(stream, events); request.member = member; request.finish = null; return send(request).map(stored -> request.events.get(events - 1).id); }
+
+/** Appends an event through any node, as the port for Redis clients does. */
+Future<?> store(History stream, Owner.OfNode via, boolean withKey) {
+ Request request = newRequest(stream, 1);
+ request.producer = withKey ? new ProducerHeaders(null, null, null, "k" + numbers) : ProducerHeaders.NONE;
+ attempt(request);
+ History.Sent event = request.events.get(0);
+ ReadyEvents ready = new ReadyEvents(stream.kind.stream, AppendRequest.WHOLE, List.of(new NewEvent(event.payload, ContentType.JSON, Event.NO_TIME, null)), "client#" + numbers, false, request.producer.key());
+ return site.sendVia(via, "store " + event.number + " in " + stream.id, backend -> via.parts.writes().store(ready))
+   .onSuccess(ids -> { world.count("stores"); event.attemptsUnderWay = 0; if (!stream.isGone) { stream.place(event, ids.get(0)); } })
+   .onFailure(failure -> refused(request, (Problem) failure));
+}
+
+/** Repeats an earlier request with an idempotency key, which may be archived and trimmed by now. */
     void repeat(History stream) {
         withKeys.stream()
                 .filter(request -> isRemembered(request, stream))
@@ -280,10 +303,10 @@ final class Writers {
             String payload = "{\"n\":" + number + ",\"third\":" + (number % 3 == 0) + ",\"key\":"
                     + History.keyOf(number) + ",\"é\":\"" + padding + "\"}";
             History.Sent event = new History.Sent(number, payload.getBytes(StandardCharsets.UTF_8), request.events);
-            request.events.add(event);
+            event.above = stream.sealed; request.events.add(event);
             model.sent(stream.kind).put(number, event);
         }
-        if (stream.kind == StreamKind.WINDOWED && world.oneIn(2)) {
+        if (stream.kind.hasWindow() && world.oneIn(2)) {
             request.eventTime = java.time.Instant.ofEpochMilli(request.sentMs - world.random.nextInt(1_500))
                     .toString();
         }
@@ -295,7 +318,8 @@ final class Writers {
         attempt(request);
         Buffer body = Buffer.buffer();
         request.events.forEach(event -> body.appendBytes(event.payload).appendString("\n"));
-        AppendRequest append = new AppendRequest(
+        StreamKind kind = request.stream.kind; String connection = "client#" + world.random.nextInt(9);
+int member = request.member >= 0 ? request.member : request.producer.memberAmong(kind.members(), connection); AppendRequest append = new AppendRequest(
                 request.stream.kind.stream,
                 "application/x-ndjson",
                 null,
@@ -304,17 +328,16 @@ final class Writers {
                 bodies.share(() -> {}),
                 true,
                 request.producer,
-                null,
-                "client#" + world.random.nextInt(9),
-                mayAwaitArchive && request.stream.kind != StreamKind.WINDOWED && world.oneIn(8),
+                null, connection,
+                mayAwaitArchive && !request.stream.kind.hasWindow() && world.oneIn(8),
                 false,
                 BodyOptions.NONE,
-                AppendRequest.WHOLE,
+                kind.members() > 1 ? member : AppendRequest.WHOLE,
                 new LifeOptions(request.finish, Map.of()));
         String what = "append " + request.events.get(0).number + " to " + request.stream.id
                 + (append.archived() ? ", archived" : "")
                 + (request.producer.equals(ProducerHeaders.NONE) ? "" : ", once");
-        return site.send(what, backend -> backend.ingest().append(append))
+        return site.send(site.shardOf(kind.stream, member), what, backend -> (kind.members() > 1 ? backend.of(kind.stream, member) : backend).ingest().append(append))
                 .onComplete(done -> request.events.forEach(event -> event.attemptsUnderWay--))
                 .onSuccess(result -> acknowledged(request, result))
                 .onFailure(failure -> {
@@ -342,7 +365,7 @@ final class Writers {
         if (result.finished()) {
             stream.finish = ids.get(ids.size() - 1);
         }
-        if (result.ack().equals("archived")) {
+        if (result.ack().equals("archived") && stream.kind.members() > 1) { request.events.forEach(event -> event.isCopied = true); } else if (result.ack().equals("archived")) {
             model.archived(stream, Collections.max(ids));
         }
     }

@@ -104,10 +104,10 @@ class RecoveredStateTest {
             # The next owner of a shard.
             node killed  | none     | last    | syncs   | agrees  | H     | 0     | false | false |
             node killed  | none     | last    | same    | behind  | H     | 0     | false | false |
-            node killed  | none     | last    | replica | agrees  | H     | H     | false | false | was a replica
+            node killed  | none     | last    | replica | agrees  | ahead | ahead | false | false | was a replica
             replicated   | none     | last    | replica | agrees  | H     | 0     | false | false |
             handed over  | none     | last    | same    | agrees  | H     | 0     | true  | false |
-            handed over  | none     | last    | lazy    | agrees  | H     | H     | false | false | doesn't sync always
+            handed over  | none     | last    | lazy    | agrees  | ahead | ahead | false | false | doesn't sync always
             handed over  | none     | last    | same    | ahead   | ahead | ahead | false | false | archive is newer
             replicated   | none     | last    | same    | doubted | ahead | ahead | false | false | archive is newer
             stopped      | none     | last    | lazy    | whole   | H     | 0     | true  | false |

@@ -32,7 +32,10 @@ public final class SimulatedLinks {
     private final List<End> ends = new ArrayList<>();
     private final Set<SimulatedMachine> isolated = new HashSet<>();
 
-    SimulatedLinks(World world) {
+    /** The last time at which a connection broke. */
+public long brokenMs;
+
+SimulatedLinks(World world) {
         this.world = world;
     }
 
@@ -151,7 +154,7 @@ public final class SimulatedLinks {
         @Override
         public void cut() {
             if (ended.tryComplete()) {
-                ends.remove(this);
+                brokenMs = world.time.elapsedMs(); ends.remove(this);
                 world.time.overNetwork(other::cut);
             }
         }
