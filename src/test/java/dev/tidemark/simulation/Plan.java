@@ -171,7 +171,7 @@ record Plan(
                     "cluster.shards",
                     Integer.toString(shards()),
                     "cluster.secret",
-                    "a-secret-that-only-the-simulation-knows",
+                    all.getOrDefault("cluster.secret", "a-secret-that-only-the-simulation-knows"),
                     "cluster.node",
                     node,
                     "cluster.url",

@@ -24,7 +24,7 @@ class ShardSimulationTest {
                 "a start of SERVER_WITH_TIER",
                 "a start of CLUSTER",
                 "a start of an interim owner",
-                "a hand-over",
+                "a hand-over", "a node is paused", "links", "stores",
                 "a kill within a write",
                 "the disk is full",
                 "default lags",
@@ -52,17 +52,18 @@ class ShardSimulationTest {
         assertTrue(seeds.length < SEEDS || unmet.isEmpty(), "no seed has met " + unmet);
     }
 
-    @Test
+    /** Seed 3 has three nodes. */
+@Test
     void aSeedGivesTheSameTraceInAnotherJvm() throws Exception {
         List<String> command = new ArrayList<>(List.of(
                 Path.of(System.getProperty("java.home"), "bin", "java").toString(),
                 "-XX:TieredStopAtLevel=1",
                 "-XX:+UseSerialGC"));
         command.addAll(List.of(Archive.JVM_FLAGS.split(" ")));
-        command.addAll(List.of("-cp", System.getProperty("java.class.path"), Seeds.class.getName(), "1", "0"));
+        command.addAll(List.of("-cp", System.getProperty("java.class.path"), Seeds.class.getName(), "3", "0"));
         Process other = new ProcessBuilder(command).redirectErrorStream(true).start();
         try {
-            List<String> here = List.of(Seeds.run(0).toString(), Seeds.run(1).toString());
+            List<String> here = List.of(Seeds.run(0).toString(), Seeds.run(3).toString());
             assertEquals(
                     here,
                     other.inputReader()

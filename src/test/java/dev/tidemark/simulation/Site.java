@@ -1,5 +1,7 @@
 package dev.tidemark.simulation;
 
+import java.util.function.BooleanSupplier;
+import java.util.Collection;
 import com.google.errorprone.annotations.CanIgnoreReturnValue;
 import dev.tidemark.backend.Backend;
 import dev.tidemark.event.id.Problem;
@@ -68,6 +70,11 @@ final class Site {
     Owner owner;
 
     Path data;
+
+/** The process that clients connect to; null if they take any. */
+Owner via;
+
+
 
     /** False if a script chooses all faults. */
     boolean killsStarts = true;
@@ -151,7 +158,7 @@ final class Site {
         return plan.shards() == 1 ? send(0, what, request) : sendVia(any(), what, request);
     }
 
-    Owner any() {
+    Owner any() { if (via != null) { return via; }
         List<Owner> running = processes.stream()
                 .filter(one -> one.machine.runs() && one.backend() != null)
                 .toList();
@@ -159,7 +166,7 @@ final class Site {
     }
 
     <T> Future<T> sendVia(Owner process, String what, Function<Backend, Future<T>> request) {
-        return expect(what + " at " + process, process.send(request));
+        return expect(what + " at " + process, deliver(process, request));
     }
 
     /** Sends a request that nodes forward to the owner of a stream. */
@@ -177,14 +184,25 @@ final class Site {
                 || !plan.inCluster()
                 || !to.machine.isAlive()
                 || (to.serving(shard) != null && to.routesHere(shard))) {
-            return to.send(request);
+            return deliver(to, request);
         }
         Promise<T> response = Promise.promise();
         world.time.after(20, () -> forward(shard, request, holdMs - 20).onComplete(response));
         return response.future();
     }
 
-    /** Only a {@link Problem} may fail a request, and only a fault may make a shard unavailable. */
+    /** A shard that has left may never respond. A node's HTTP then breaks the request off, and so does this. */
+private <T> Future<T> deliver(Owner to, Function<Backend, Future<T>> request) {
+ Promise<T> response = Promise.promise();
+ to.send(backend -> { if (plan.inCluster()) { Collection<Backend> served = backend.spreading().served().values(); List<Backend> before = List.copyOf(served); breakOffUnless(() -> served.containsAll(before), to, response); } return request.apply(backend); }).onComplete(response::tryComplete, response::tryFail);
+ return response.future();
+}
+
+private void breakOffUnless(BooleanSupplier areHere, Owner at, Promise<?> response) {
+ at.machine.vertx().setTimer(2 * HOLD_MS, timer -> { if (!areHere.getAsBoolean()) { response.tryFail(Problem.unavailable(Problem.Stored.UNKNOWN, "the shard has left")); } else if (!response.future().isComplete()) { breakOffUnless(areHere, at, response); } });
+}
+
+/** Only a {@link Problem} may fail a request, and only a fault may make a shard unavailable. */
     private <T> Future<T> expect(String what, Future<T> response) {
         world.trace("> " + what);
         long sentMs = world.time.elapsedMs();

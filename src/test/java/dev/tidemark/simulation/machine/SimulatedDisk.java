@@ -47,7 +47,7 @@ final class SimulatedDisk extends Disk {
 
     @Override
     public long usableBytes(Path directory) {
-        return Files.exists(directory) ? world.freeBytes : 0;
+        return Files.exists(directory) && !machine.isDiskFull ? world.freeBytes : 0;
     }
 
     @Override

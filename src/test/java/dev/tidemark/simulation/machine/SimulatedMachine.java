@@ -56,7 +56,9 @@ public final class SimulatedMachine implements Machine, Network {
     /** True until a node listens. The tier doesn't fail for it, as if it had started before the outage. */
     public boolean isJoining;
 
-    /** Time by which the clock is ahead of the world's. */
+    public boolean isDiskFull;
+
+/** Time by which the clock is ahead of the world's. */
     public long skewMs;
 
     private long writesLeft = Long.MAX_VALUE;
