@@ -416,7 +416,8 @@ public final class FakeLiveLog implements LiveLogReader, LiveLogTrimmer, LiveLog
 
     @Override
     public synchronized Future<StripeAppender> connect(Runnable onClosed) {
-        Runnable closed = FakeConnection.onCallersContext(onClosed); return once(Command.CONNECT, "connect", () -> {
+        Runnable closed = FakeConnection.onCallersContext(onClosed);
+        return once(Command.CONNECT, "connect", () -> {
             FakeConnection connection = new FakeConnection(this, closed);
             connections.add(connection);
             return new FakeAppender(this, connection);

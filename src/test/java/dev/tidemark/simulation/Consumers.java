@@ -56,13 +56,17 @@ record Consumers(World world, Site site, Model model) {
         settings.put("filter", group.filters ? History.FILTER : null);
         settings.put("order_key", group.id.name().equals(KEYED) ? "@.key" : null);
         boolean mustBeNew = group.isDeleted || group.round == 0;
-        long sentMs = world.time.elapsedMs(); group.isDeleted = false;
+        long sentMs = world.time.elapsedMs();
+        group.isDeleted = false;
         group.round++;
         return site.send(
                         "create " + group.id,
                         backend -> backend.groups().put(group.id, Start.EARLIEST, settings, Groups.Existing.KEEP))
                 .onSuccess(put -> {
-                    world.check(put.created() || !mustBeNew || site.mayHaveRepeated(sentMs), "%s is back after its deletion", group.id);
+                    world.check(
+                            put.created() || !mustBeNew || site.mayHaveRepeated(sentMs),
+                            "%s is back after its deletion",
+                            group.id);
                     group.isArchived = put.created();
                     group.exists = put.group().generation().equals(stream.id.generation());
                     group.prunedThrough = stream.events.keySet().stream()

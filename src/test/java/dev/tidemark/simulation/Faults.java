@@ -1,15 +1,15 @@
 package dev.tidemark.simulation;
 
-import dev.tidemark.simulation.machine.Dice;
-import java.util.Objects;
-import dev.tidemark.simulation.machine.SimulatedMachine;
 import dev.tidemark.archive.data.Disk;
 import dev.tidemark.event.id.StreamName;
 import dev.tidemark.livelog.FakeLiveLog;
 import dev.tidemark.livelog.LiveLogException;
+import dev.tidemark.simulation.machine.Dice;
+import dev.tidemark.simulation.machine.SimulatedMachine;
 import dev.tidemark.simulation.machine.World;
 import java.io.IOException;
 import java.util.List;
+import java.util.Objects;
 
 /**
  * The faults of a run.
@@ -28,7 +28,8 @@ final class Faults {
     private static final long HOUR_MS = 3_600_000;
 
     private final World world;
-    private final Dice dice; private final Plan plan;
+    private final Dice dice;
+    private final Plan plan;
     private final Site site;
     private final Model model;
     private Runnable older;
@@ -37,14 +38,16 @@ final class Faults {
 
     Faults(World world, Plan plan, Site site, Model model) {
         this.world = world;
-        dice = world.faultDice; this.plan = plan;
+        dice = world.faultDice;
+        this.plan = plan;
         this.site = site;
         this.model = model;
         world.redisReports.fsync = plan.loss() == Plan.Loss.NEWEST ? "everysec" : "always";
     }
 
     /** Begins a fault that the owner lives through, or dies of later. */
-    void disturb() { switch (dice.nextInt(plan.inCluster() ? 15 : 13)) {
+    void disturb() {
+        switch (dice.nextInt(plan.inCluster() ? 15 : 13)) {
             case 0, 1 -> redisOutage(dice.nextInt(5_000));
             case 2 -> breakConnections();
             case 3 ->
@@ -53,7 +56,8 @@ final class Faults {
                         dice.nextInt(5_000),
                         () -> {
                             world.redisReports.isFull = true;
-                            world.prefixes.forEach(keys -> keys.refuse(LiveLogException.Kind.OUT_OF_MEMORY, FakeLiveLog.Command.APPEND));
+                            world.prefixes.forEach(keys ->
+                                    keys.refuse(LiveLogException.Kind.OUT_OF_MEMORY, FakeLiveLog.Command.APPEND));
                         },
                         () -> {
                             world.redisReports.isFull = false;
@@ -94,22 +98,47 @@ final class Faults {
                                 dice.oneOf(List.of("put s/.*json", "put s/.*seg", "put s/!.*", "put deleted/.*")),
                         () -> world.refusedWrites = "");
             case 12 -> loseRedis();
-case 13 -> during("uploads are late", dice.nextInt(10_000), () -> world.uploadsLateByMs = 1 + dice.nextInt(25_000), () -> world.uploadsLateByMs = 0);
-default -> { saveRedis(); world.time.run(dice.nextInt(1_000)); loseRedis(); } } }
+            case 13 ->
+                during(
+                        "uploads are late",
+                        dice.nextInt(10_000),
+                        () -> world.uploadsLateByMs = 1 + dice.nextInt(25_000),
+                        () -> world.uploadsLateByMs = 0);
+            default -> {
+                saveRedis();
+                world.time.run(dice.nextInt(1_000));
+                loseRedis();
+            }
+        }
+    }
 
-/** Begins a fault of one node among several. Clients go on meanwhile. */
-void disturbNode() {
- Owner node = dice.oneOf(site.processes);
- SimulatedMachine machine = node.machine;
- int ms = dice.nextInt(8_000);
- switch (dice.nextInt(6)) {
-  case 0, 1 -> during("a node is paused", ms, machine::pause, machine::wake);
-  case 2 -> during("a node is cut off from the table", ms, () -> machine.isCutFromTable = true, () -> machine.isCutFromTable = false);
-  case 3 -> during("a node is cut off from the others", ms, () -> world.links.isolate(machine), () -> world.links.rejoin(machine));
-  case 4 -> during("links break", ms % 10, () -> {}, () -> world.links.cut(machine));
-  default -> { if (new Operator(world, site, model).drain(node, !dice.oneIn(3))) { world.note("a drain"); } }
- }
-}
+    /** Begins a fault of one node among several. Clients go on meanwhile. */
+    void disturbNode() {
+        Owner node = dice.oneOf(site.processes);
+        SimulatedMachine machine = node.machine;
+        int ms = dice.nextInt(8_000);
+        switch (dice.nextInt(6)) {
+            case 0, 1 -> during("a node is paused", ms, machine::pause, machine::wake);
+            case 2 ->
+                during(
+                        "a node is cut off from the table",
+                        ms,
+                        () -> machine.isCutFromTable = true,
+                        () -> machine.isCutFromTable = false);
+            case 3 ->
+                during(
+                        "a node is cut off from the others",
+                        ms,
+                        () -> world.links.isolate(machine),
+                        () -> world.links.rejoin(machine));
+            case 4 -> during("links break", ms % 10, () -> {}, () -> world.links.cut(machine));
+            default -> {
+                if (new Operator(world, site, model).drain(node, !dice.oneIn(3))) {
+                    world.note("a drain");
+                }
+            }
+        }
+    }
 
     private void during(String fault, long ms, Runnable begin, Runnable end) {
         world.note(fault);
@@ -154,7 +183,10 @@ void disturbNode() {
 
     private void breakConnections() {
         redisFault(
-                "connections break", dice.nextInt(150), () -> world.prefixes.forEach(FakeLiveLog::dropConnections), () -> world.prefixes.forEach(FakeLiveLog::arriveLate));
+                "connections break",
+                dice.nextInt(150),
+                () -> world.prefixes.forEach(FakeLiveLog::dropConnections),
+                () -> world.prefixes.forEach(FakeLiveLog::arriveLate));
     }
 
     private void tierOutage(int percent) {
@@ -247,7 +279,8 @@ void disturbNode() {
 
     /** Kills the owner and Redis. The next owners may die too, before a client has come. */
     void dieWithRedis(boolean losesPower) throws IOException {
-        site.kill(losesPower && !plan.inCluster()); loseRedis();
+        site.kill(losesPower && !plan.inCluster());
+        loseRedis();
         site.start();
         for (int left = dice.nextInt(4); left > 0; left--) {
             site.kill(false);
@@ -265,7 +298,8 @@ void disturbNode() {
     private void startAgain() throws IOException {
 
         if (dice.oneIn(6)) {
-            site.killAll(); world.note("hours pass");
+            site.killAll();
+            world.note("hours pass");
             world.time.run(2 * HOUR_MS + dice.nextInt((int) HOUR_MS));
         }
         damageQueue();

@@ -2,35 +2,36 @@ package dev.tidemark.simulation;
 
 import com.google.errorprone.annotations.CanIgnoreReturnValue;
 import dev.tidemark.event.chunk.Chunk;
-import io.vertx.core.Context;
-import java.util.NavigableSet;
-import dev.tidemark.read.ReadRequest;
-import java.nio.charset.StandardCharsets;
-import java.util.TreeSet;
 import dev.tidemark.event.chunk.Slice;
 import dev.tidemark.event.id.Cursor;
 import dev.tidemark.event.id.Gap;
 import dev.tidemark.event.id.Position;
 import dev.tidemark.event.id.Problem;
 import dev.tidemark.event.id.StreamId;
+import dev.tidemark.read.ReadRequest;
 import dev.tidemark.read.Seam;
 import dev.tidemark.read.SubscribeRequest;
 import dev.tidemark.read.Subscriber;
 import dev.tidemark.read.Subscription;
 import dev.tidemark.read.View;
 import dev.tidemark.simulation.machine.World;
+import io.vertx.core.Context;
 import io.vertx.core.Future;
 import io.vertx.core.Vertx;
+import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;
-
+import java.util.NavigableSet;
+import java.util.TreeSet;
 
 /**
  * A reader that resumes from its last cursor, at any node, in either view, by subscriptions and by ranges. It stalls at times. It gets every
  * event once or a gap, and the final ones in order.
  */
 final class Follower {
-    private final World world; private final Site site; private final History stream;
+    private final World world;
+    private final Site site;
+    private final History stream;
     private final List<Gap> gaps = new ArrayList<>();
 
     /** The ranges that this reader hasn't asked for. */
@@ -44,21 +45,39 @@ final class Follower {
     private Position passed = Position.ZERO;
     private Session session;
 
-    Follower(World world, Site site, History stream) { this.world = world; this.site = site; this.stream = stream; }
+    Follower(World world, Site site, History stream) {
+        this.world = world;
+        this.site = site;
+        this.stream = stream;
+    }
 
-    private View anyView() { return world.oneIn(2) ? View.LIVE : View.SEALED; }
+    private View anyView() {
+        return world.oneIn(2) ? View.LIVE : View.SEALED;
+    }
 
     /** Goes on in some way. */
     void goOn() {
-        if (world.oneIn(4)) { var unused = read(anyView(), 1 + world.random.nextInt(20)); }
-        else { follow(site.any(), 1 + world.random.nextInt(6_000), anyView(), world.oneIn(4) ? SubscribeRequest.Slow.SKIP : SubscribeRequest.Slow.ARCHIVE); }
+        if (world.oneIn(4)) {
+            var unused = read(anyView(), 1 + world.random.nextInt(20));
+        } else {
+            follow(
+                    site.any(),
+                    1 + world.random.nextInt(6_000),
+                    anyView(),
+                    world.oneIn(4) ? SubscribeRequest.Slow.SKIP : SubscribeRequest.Slow.ARCHIVE);
+        }
     }
 
-    void follow(long ms) { follow(site.any(), ms, anyView(), SubscribeRequest.Slow.ARCHIVE); }
+    void follow(long ms) {
+        follow(site.any(), ms, anyView(), SubscribeRequest.Slow.ARCHIVE);
+    }
 
     /** Subscribes for some time, in place of an earlier request. */
     @CanIgnoreReturnValue
-    Session follow(Owner via, long ms, View view, SubscribeRequest.Slow slow) { return follow(via, ms, new SubscribeRequest(cursor == null ? "earliest" : cursor.toString(), -1, view, false, slow)); }
+    Session follow(Owner via, long ms, View view, SubscribeRequest.Slow slow) {
+        return follow(
+                via, ms, new SubscribeRequest(cursor == null ? "earliest" : cursor.toString(), -1, view, false, slow));
+    }
 
     @CanIgnoreReturnValue
     Session follow(Owner via, long ms, SubscribeRequest request) {
@@ -77,14 +96,21 @@ final class Follower {
     Future<?> read(View view, int limit) {
         Session next = new Session(view);
         session = next;
-        ReadRequest request = new ReadRequest(cursor == null ? null : cursor.toString(), null, null, null, limit, false, view, true);
-        return site.send("resume " + stream.id + " after " + passed + " " + view, backend -> backend.reads().scan(stream.kind.stream, request).compose(scan -> scan.next(limit, 1 << 16)))
-            .onSuccess(page -> {
-                next.isOfStream = page.cursor().generation().equals(stream.id.generation());
-                page.gaps().forEach(gap -> next.gap(gap, Position.ZERO));
-                next.take(page.events());
-                if (next.counts() && cursor != null && world.oneIn(2)) { moveTo(page.cursor()); }
-            });
+        ReadRequest request =
+                new ReadRequest(cursor == null ? null : cursor.toString(), null, null, null, limit, false, view, true);
+        return site.send(
+                        "resume " + stream.id + " after " + passed + " " + view,
+                        backend -> backend.reads()
+                                .scan(stream.kind.stream, request)
+                                .compose(scan -> scan.next(limit, 1 << 16)))
+                .onSuccess(page -> {
+                    next.isOfStream = page.cursor().generation().equals(stream.id.generation());
+                    page.gaps().forEach(gap -> next.gap(gap, Position.ZERO));
+                    next.take(page.events());
+                    if (next.counts() && cursor != null && world.oneIn(2)) {
+                        moveTo(page.cursor());
+                    }
+                });
     }
 
     private void moveTo(Cursor next) {
@@ -98,74 +124,139 @@ final class Follower {
     void pass(Position through) {
         if (through.isAfter(passed)) {
             stream.events.subMap(passed, false, through, true).keySet().stream()
-                .filter(id -> !got.contains(id) && !History.liesIn(skipped, id))
-                .forEach(id -> stream.miss("a follower", id, gaps, got.floor(id) == null));
+                    .filter(id -> !got.contains(id) && !History.liesIn(skipped, id))
+                    .forEach(id -> stream.miss("a follower", id, gaps, got.floor(id) == null));
         }
     }
 
     final class Session implements Subscriber {
         private final View view;
-        private final Position due = stream.events.isEmpty() || !stream.kind.arrivesInOrder() ? Position.ZERO : stream.events.lastKey();
-        private Context loop; private Subscription subscription; private boolean isOfStream; private boolean beginsLate; private int stalls; private int stallsLeft = 3;
+        private final Position due =
+                stream.events.isEmpty() || !stream.kind.arrivesInOrder() ? Position.ZERO : stream.events.lastKey();
+        private Context loop;
+        private Subscription subscription;
+        private boolean isOfStream;
+        private boolean beginsLate;
+        private int stalls;
+        private int stallsLeft = 3;
 
         boolean isCaughtUp;
 
         /** Null unless the server has ended the subscription. */
         Problem end;
 
-        Session(View view) { this.view = view; }
+        Session(View view) {
+            this.view = view;
+        }
 
-        private boolean counts() { return isOfStream && equals(session); }
+        private boolean counts() {
+            return isOfStream && equals(session);
+        }
 
         /** Takes nothing for a while. */
         void stall(long ms) {
             stalls++;
-            world.time.after(ms, () -> loop.runOnContext(over -> { if (--stalls == 0) { subscription.drained(); } }));
+            world.time.after(
+                    ms,
+                    () -> loop.runOnContext(over -> {
+                        if (--stalls == 0) {
+                            subscription.drained();
+                        }
+                    }));
         }
 
-        @Override public void hello(StreamId id, Cursor start, Seam seam) {
+        @Override
+        public void hello(StreamId id, Cursor start, Seam seam) {
             isOfStream = id.equals(stream.id);
-            if (beginsLate) { skipped.add(new Gap(Position.ZERO, start.position(), Gap.Reason.SKIPPED)); }
+            if (beginsLate) {
+                skipped.add(new Gap(Position.ZERO, start.position(), Gap.Reason.SKIPPED));
+            }
         }
 
-        @Override public void events(List<Slice> events) {
+        @Override
+        public void events(List<Slice> events) {
             take(events);
-            if (writable() && world.oneIn(6) && stallsLeft-- > 0) { stall(1 + world.random.nextInt(1_500)); }
+            if (writable() && world.oneIn(6) && stallsLeft-- > 0) {
+                stall(1 + world.random.nextInt(1_500));
+            }
         }
 
         private void take(List<Slice> events) {
-            if (!counts()) { return; }
+            if (!counts()) {
+                return;
+            }
             var unused = stream.see(events);
-            for (Slice slice : events) { for (int i = slice.from(); i < slice.to(); i++) { take(slice.chunk(), i); } }
+            for (Slice slice : events) {
+                for (int i = slice.from(); i < slice.to(); i++) {
+                    take(slice.chunk(), i);
+                }
+            }
         }
 
         private void take(Chunk chunk, int index) {
             Position id = chunk.position(index);
-            Cursor after = Cursor.parseOrNull(new String(chunk.slab(), chunk.cursorAt(index), chunk.cursorLength(index), StandardCharsets.US_ASCII));
+            Cursor after = Cursor.parseOrNull(new String(
+                    chunk.slab(), chunk.cursorAt(index), chunk.cursorLength(index), StandardCharsets.US_ASCII));
             world.trace("< followed " + stream.id + " " + id + " at " + after.position() + after.floors());
             world.count("followed events");
-            world.check(got.add(id) && id.isAfter(passed), "a follower of %s gets %s twice, or after %s", stream.id, id, passed);
+            world.check(
+                    got.add(id) && id.isAfter(passed),
+                    "a follower of %s gets %s twice, or after %s",
+                    stream.id,
+                    id,
+                    passed);
             world.check(view == View.LIVE || !chunk.provisional(index), "the sealed view of %s has %s", stream.id, id);
-            world.check(chunk.provisional(index) == id.isAfter(after.position()), "the mark of %s doesn't fit its cursor", id);
+            world.check(
+                    chunk.provisional(index) == id.isAfter(after.position()),
+                    "the mark of %s doesn't fit its cursor",
+                    id);
             moveTo(after);
-            if (skipped.isEmpty() && !chunk.provisional(index)) { stream.settled = Position.max(stream.settled, id); }
-        }
-
-        @Override public void gap(Gap gap, Position earliest) {
-            if (counts()) {
-                world.trace("< followed " + stream.id + " " + gap);
-                if (gap.reason() == Gap.Reason.SKIPPED) { world.count("skips"); skipped.add(gap); } else { stream.seeGaps(List.of(gap)); gaps.add(gap); }
+            if (skipped.isEmpty() && !chunk.provisional(index)) {
+                stream.settled = Position.max(stream.settled, id);
             }
         }
 
-        @Override public void caughtUp(Cursor at) { isCaughtUp = true; sealed(due); }
+        @Override
+        public void gap(Gap gap, Position earliest) {
+            if (counts()) {
+                world.trace("< followed " + stream.id + " " + gap);
+                if (gap.reason() == Gap.Reason.SKIPPED) {
+                    world.count("skips");
+                    skipped.add(gap);
+                } else {
+                    stream.seeGaps(List.of(gap));
+                    gaps.add(gap);
+                }
+            }
+        }
 
-        @Override public void sealed(Position through) { if (counts()) { pass(through); } }
+        @Override
+        public void caughtUp(Cursor at) {
+            isCaughtUp = true;
+            sealed(due);
+        }
 
-        @Override public void fellBehind(Cursor at) { world.count("followers that fell behind"); }
+        @Override
+        public void sealed(Position through) {
+            if (counts()) {
+                pass(through);
+            }
+        }
 
-        @Override public void closed(Problem problem, Cursor at) { end = problem; world.trace("< closed " + stream.id + " " + problem.kind()); }
+        @Override
+        public void fellBehind(Cursor at) {
+            world.count("followers that fell behind");
+        }
 
-        @Override public boolean writable() { return stalls == 0; }
+        @Override
+        public void closed(Problem problem, Cursor at) {
+            end = problem;
+            world.trace("< closed " + stream.id + " " + problem.kind());
+        }
+
+        @Override
+        public boolean writable() {
+            return stalls == 0;
+        }
     }
 }

@@ -1,10 +1,10 @@
 package dev.tidemark.simulation;
 
-import java.util.Comparator;
 import dev.tidemark.event.id.Gap;
 import dev.tidemark.event.id.StreamId;
 import dev.tidemark.simulation.machine.World;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.List;
 import java.util.function.LongSupplier;
 
@@ -30,7 +30,8 @@ final class GapEnds {
         List<Gap> ranges = new ArrayList<>();
         for (Gap gap : gaps.stream().sorted(Comparator.comparing(Gap::member)).toList()) {
             Gap range = new Gap(gap.from(), gap.to(), gap.reason()).of(gap.member());
-            boolean touches = !ranges.isEmpty() && gap.member() == ranges.get(ranges.size() - 1).member()
+            boolean touches = !ranges.isEmpty()
+                    && gap.member() == ranges.get(ranges.size() - 1).member()
                     && !gap.from().isAfter(ranges.get(ranges.size() - 1).to());
             ranges.add(touches ? ranges.remove(ranges.size() - 1).and(range).of(gap.member()) : range);
         }

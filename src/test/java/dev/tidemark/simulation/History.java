@@ -1,9 +1,9 @@
 package dev.tidemark.simulation;
 
-import dev.tidemark.event.id.EventId;
 import dev.tidemark.event.Event;
 import dev.tidemark.event.Finish;
 import dev.tidemark.event.chunk.Slice;
+import dev.tidemark.event.id.EventId;
 import dev.tidemark.event.id.Gap;
 import dev.tidemark.event.id.Position;
 import dev.tidemark.event.id.StreamId;
@@ -28,13 +28,13 @@ final class History {
         Position id;
 
         /** The final position of the stream when the event was first sent. */
-Position above = Position.ZERO;
+        Position above = Position.ZERO;
 
-long knownMs;
+        long knownMs;
         boolean isRefused;
         boolean mayBeLost;
-/** True if the tier has the event, although other members may lack earlier ones. */
-boolean isCopied;
+        /** True if the tier has the event, although other members may lack earlier ones. */
+        boolean isCopied;
 
         /** True if a repeat was under way when Redis lost the event, and with it the key. */
         boolean isForgotten;
@@ -76,9 +76,9 @@ boolean isCopied;
     Position settled = Position.ZERO;
 
     /** The highest position that a response has called final. Later appends get higher ids. */
-Position sealed = Position.ZERO;
+    Position sealed = Position.ZERO;
 
-Position finish;
+    Position finish;
 
     boolean isGone;
     /** True if a deletion had no response, or the record may be lost. */
@@ -132,7 +132,13 @@ Position finish;
                 at);
         world.check(at.isAfter(settled) || event.mayBeLost, "%s gets %s below its final position %s", id, at, settled);
         world.check(finish == null || at.isBefore(finish) || mayHaveGap, "%s has %s after its finish", id, at);
-        world.check(at.isAfter(event.above) || mayBeGone || mayHaveGap, "%s gets %s below the sealed position %s", id, at, event.above); event.id = at;
+        world.check(
+                at.isAfter(event.above) || mayBeGone || mayHaveGap,
+                "%s gets %s below the sealed position %s",
+                id,
+                at,
+                event.above);
+        event.id = at;
         event.knownMs = world.time.elapsedMs();
         events.put(at, event);
     }
@@ -180,9 +186,11 @@ Position finish;
                 !end.reason().equals(Finish.IDLE) || isDue || mayHaveGap, "%s has finished early, at %s", id, end.id());
     }
 
-    void sealed(Position through) { sealed = Position.max(sealed, through); }
+    void sealed(Position through) {
+        sealed = Position.max(sealed, through);
+    }
 
-/** Checks that each gap has a cause. */
+    /** Checks that each gap has a cause. */
     void seeGaps(List<Gap> gaps) {
         for (Gap gap : gaps) {
             world.count("gaps: " + gap.reason());
@@ -221,6 +229,10 @@ Position finish;
     }
 
     static boolean liesIn(List<Gap> gaps, Position event) {
-        return gaps.stream().anyMatch(gap -> event.isAfter(gap.from()) && !event.isAfter(gap.to()) && (gap.member() == Gap.NO_MEMBER || gap.member() == EventId.of(event).node()));
+        return gaps.stream()
+                .anyMatch(gap -> event.isAfter(gap.from())
+                        && !event.isAfter(gap.to())
+                        && (gap.member() == Gap.NO_MEMBER
+                                || gap.member() == EventId.of(event).node()));
     }
 }

@@ -83,7 +83,8 @@ final class Model {
     /** Checks which incarnation the shard has, without using it. Null if there is none. */
     History look(StreamKind kind) {
         LiveStream stream = site.find(kind.stream);
-        History present = stream == null || (stream.membership() != null && !stream.membership().isLive())
+        History present = stream == null
+                        || (stream.membership() != null && !stream.membership().isLive())
                 ? null
                 : Objects.requireNonNullElseGet(of(stream.id().generation()), () -> created(kind, stream.id()));
         for (History other : all()) {
@@ -196,9 +197,15 @@ final class Model {
     }
 
     /** Notes that only a backup is left, which has each stream up to a position, and no groups. */
-void restore(Map<History, Position> saved) { saved.forEach((stream, through) -> { stream.copied = through; stream.events.values().forEach(event -> event.isCopied = false); }); lose(true); }
+    void restore(Map<History, Position> saved) {
+        saved.forEach((stream, through) -> {
+            stream.copied = through;
+            stream.events.values().forEach(event -> event.isCopied = false);
+        });
+        lose(true);
+    }
 
-void damageYoungStreams() {
+    void damageYoungStreams() {
         losses++;
         for (History stream : all()) {
             if (stream.kind.arrivesInOrder()) {

@@ -1,112 +1,176 @@
 package dev.tidemark.simulation;
 
-import org.junit.jupiter.params.provider.EnumSource;
-import dev.tidemark.tier.FormatMark;
-import io.vertx.core.Future;
-import dev.tidemark.event.id.Gap;
-import java.util.List;
-import java.util.Map;
-import org.junit.jupiter.params.ParameterizedTest;
-import dev.tidemark.event.id.Position;
-import org.junit.jupiter.api.Test;
-import static org.junit.jupiter.api.Assertions.assertTrue;
-import static org.junit.jupiter.api.Assertions.assertEquals;
-import static org.junit.jupiter.api.Assertions.assertFalse;
 import static dev.tidemark.simulation.StreamKind.PLAIN;
 import static dev.tidemark.simulation.StreamKind.SPREAD;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import dev.tidemark.event.id.Gap;
+import dev.tidemark.event.id.Position;
+import dev.tidemark.tier.FormatMark;
+import io.vertx.core.Future;
+import java.util.List;
+import java.util.Map;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
+
 /** Nodes pause, die, leave and come back, and the others place the shards. */
 class NodeFaultsTest {
 
-@ParameterizedTest @EnumSource(names = {"PLAIN", "SPREAD"})
- void aPausedOwnerWakesAfterItsSuccessorHasAcknowledgedEvents(StreamKind kind) throws Exception { NodeScene.play(scene -> {
-History stream = scene.create(kind);
-Owner old = scene.connectTo(kind, 0);
-Follower follower = scene.follower(stream); follower.follow(60_000); scene.site().run(500);
-scene.site().trouble(0); old.machine.pause();
-Future<Position> late = scene.writers().appendTo(stream, 0, 1);
-scene.runUntil("another node has the shard", () -> scene.owner(kind, 0) != old);
-Position newest = scene.append(stream, 0);
-old.machine.wake();
-assertTrue(scene.end(late).failed());
-scene.runUntil("the old owner's subscriber has the event", () -> follower.got.contains(newest));
-scene.settle(); scene.appendToEach(stream, 1); scene.checkWhole(stream);
-}); }
+    @ParameterizedTest
+    @EnumSource(names = {"PLAIN", "SPREAD"})
+    void aPausedOwnerWakesAfterItsSuccessorHasAcknowledgedEvents(StreamKind kind) throws Exception {
+        NodeScene.play(scene -> {
+            History stream = scene.create(kind);
+            Owner old = scene.connectTo(kind, 0);
+            Follower follower = scene.follower(stream);
+            follower.follow(60_000);
+            scene.site().run(500);
+            scene.site().trouble(0);
+            old.machine.pause();
+            Future<Position> late = scene.writers().appendTo(stream, 0, 1);
+            scene.runUntil("another node has the shard", () -> scene.owner(kind, 0) != old);
+            Position newest = scene.append(stream, 0);
+            old.machine.wake();
+            assertTrue(scene.end(late).failed());
+            scene.runUntil("the old owner's subscriber has the event", () -> follower.got.contains(newest));
+            scene.settle();
+            scene.appendToEach(stream, 1);
+            scene.checkWhole(stream);
+        });
+    }
 
-@Test void aKillAfterTheStopOfANodeWithoutShardsAddsNoGap() throws Exception { NodeScene.play(scene -> {
-History stream = scene.create(PLAIN);
-Owner spare = scene.site().add(); scene.settle(); scene.site().stop(spare, false); scene.site().run(1_000);
-scene.kill(scene.owner(PLAIN, 0)); scene.checkWhole(stream);
-}); }
+    @Test
+    void aKillAfterTheStopOfANodeWithoutShardsAddsNoGap() throws Exception {
+        NodeScene.play(scene -> {
+            History stream = scene.create(PLAIN);
+            Owner spare = scene.site().add();
+            scene.settle();
+            scene.site().stop(spare, false);
+            scene.site().run(1_000);
+            scene.kill(scene.owner(PLAIN, 0));
+            scene.checkWhole(stream);
+        });
+    }
 
-@Test void theOtherNodesReportThatAnOwnerHasDiedWithAnOlderRedis() throws Exception { NodeScene.play(scene -> {
-History stream = scene.create(PLAIN);
-Runnable failOver = scene.world().saveRedis();
-scene.site().run(1_000); scene.append(stream, 0);
-scene.site().kill(scene.owner(PLAIN, 0), false); failOver.run(); scene.shards().model.lose(false);
-scene.site().start(); scene.checkWhole(stream);
-assertEquals(1, scene.shards().gaps(PLAIN).size());
-}); }
+    @Test
+    void theOtherNodesReportThatAnOwnerHasDiedWithAnOlderRedis() throws Exception {
+        NodeScene.play(scene -> {
+            History stream = scene.create(PLAIN);
+            Runnable failOver = scene.world().saveRedis();
+            scene.site().run(1_000);
+            scene.append(stream, 0);
+            scene.site().kill(scene.owner(PLAIN, 0), false);
+            failOver.run();
+            scene.shards().model.lose(false);
+            scene.site().start();
+            scene.checkWhole(stream);
+            assertEquals(1, scene.shards().gaps(PLAIN).size());
+        });
+    }
 
-@Test void aGapCoversTheEventsWhoseReservationRedisHasLostToo() throws Exception { NodeScene.play(scene -> {
-scene.world().redisReports.fsync = "everysec";
-History stream = scene.create(PLAIN);
-scene.site().run(20_000);
-Runnable restart = scene.world().saveRedis();
-Position lost = scene.append(stream, 0);
-scene.site().killAll(); restart.run(); scene.shards().model.lose(false);
-scene.site().start();
-assertTrue(History.liesIn(scene.shards().gaps(PLAIN), lost));
-}); }
+    @Test
+    void aGapCoversTheEventsWhoseReservationRedisHasLostToo() throws Exception {
+        NodeScene.play(scene -> {
+            scene.world().redisReports.fsync = "everysec";
+            History stream = scene.create(PLAIN);
+            scene.site().run(20_000);
+            Runnable restart = scene.world().saveRedis();
+            Position lost = scene.append(stream, 0);
+            scene.site().killAll();
+            restart.run();
+            scene.shards().model.lose(false);
+            scene.site().start();
+            assertTrue(History.liesIn(scene.shards().gaps(PLAIN), lost));
+        });
+    }
 
-@Test void aDrainedNodeGivesItsShardAwayAndGetsOneBack() throws Exception { NodeScene.play(scene -> {
-History stream = scene.create(SPREAD);
-Owner.OfNode drained = scene.connectTo(SPREAD, 1);
-assertTrue(scene.operator().drain(drained, true)); scene.site().run(5_000);
-assertEquals(Map.of(), drained.backend().spreading().served());
-scene.appendToEach(stream, 1); scene.checkWhole(stream);
-assertTrue(scene.operator().drain(drained, false)); scene.site().run(5_000);
-assertEquals(1, drained.backend().spreading().served().size());
-}); }
+    @Test
+    void aDrainedNodeGivesItsShardAwayAndGetsOneBack() throws Exception {
+        NodeScene.play(scene -> {
+            History stream = scene.create(SPREAD);
+            Owner.OfNode drained = scene.connectTo(SPREAD, 1);
+            assertTrue(scene.operator().drain(drained, true));
+            scene.site().run(5_000);
+            assertEquals(Map.of(), drained.backend().spreading().served());
+            scene.appendToEach(stream, 1);
+            scene.checkWhole(stream);
+            assertTrue(scene.operator().drain(drained, false));
+            scene.site().run(5_000);
+            assertEquals(1, drained.backend().spreading().served().size());
+        });
+    }
 
-@Test void aDrainIsRefusedWhileTheTierIsUnreachable() throws Exception { NodeScene.play(scene -> {
-scene.world().failingRequestsPercent = 100;
-assertFalse(scene.operator().drain(scene.site().owner, true));
-assertFalse(scene.operator().status().getJsonArray("problems").isEmpty());
-}); }
+    @Test
+    void aDrainIsRefusedWhileTheTierIsUnreachable() throws Exception {
+        NodeScene.play(scene -> {
+            scene.world().failingRequestsPercent = 100;
+            assertFalse(scene.operator().drain(scene.site().owner, true));
+            assertFalse(scene.operator().status().getJsonArray("problems").isEmpty());
+        });
+    }
 
-@Test void aNodeWithAFullDiskLeavesItsShardToTheOthers() throws Exception { NodeScene.play(scene -> {
-History stream = scene.create(PLAIN);
-Owner full = scene.owner(PLAIN, 0); full.machine.isDiskFull = true;
-scene.runUntil("the shard moves", () -> scene.owner(PLAIN, 0) != full);
-scene.append(stream, 0); scene.checkWhole(stream);
-}); }
+    @Test
+    void aNodeWithAFullDiskLeavesItsShardToTheOthers() throws Exception {
+        NodeScene.play(scene -> {
+            History stream = scene.create(PLAIN);
+            Owner full = scene.owner(PLAIN, 0);
+            full.machine.isDiskFull = true;
+            scene.runUntil("the shard moves", () -> scene.owner(PLAIN, 0) != full);
+            scene.append(stream, 0);
+            scene.checkWhole(stream);
+        });
+    }
 
-@Test void aClusterThatHasStoppedInOrderNeedsItsRedisNoMore() throws Exception { NodeScene.play(scene -> {
-List<History> streams = List.of(scene.create(PLAIN), scene.create(SPREAD));
-for (Owner node : List.copyOf(scene.site().processes)) { scene.site().stop(node, false); scene.world().time.run(2_000); }
-scene.world().emptyRedis(); scene.site().start(); scene.settle();
-streams.forEach(scene::checkWhole);
-}); }
+    @Test
+    void aClusterThatHasStoppedInOrderNeedsItsRedisNoMore() throws Exception {
+        NodeScene.play(scene -> {
+            List<History> streams = List.of(scene.create(PLAIN), scene.create(SPREAD));
+            for (Owner node : List.copyOf(scene.site().processes)) {
+                scene.site().stop(node, false);
+                scene.world().time.run(2_000);
+            }
+            scene.world().emptyRedis();
+            scene.site().start();
+            scene.settle();
+            streams.forEach(scene::checkWhole);
+        });
+    }
 
-@Test void aRestoreIntoMoreShardsHasGapsThatNeverMove() throws Exception { NodeScene.play(scene -> {
-List<History> streams = List.of(scene.create(PLAIN), scene.create(SPREAD));
-scene.operator().restoreAfter(() -> streams.forEach(stream -> scene.appendToEach(stream, 1)), streams, 4);
-scene.settle(); streams.forEach(scene::checkWhole);
-List<Gap> first = scene.shards().gaps(SPREAD);
-assertEquals(List.of(0, 1, 2), first.stream().map(Gap::member).toList());
-scene.site().handOver(() -> {}); scene.kill(scene.owner(SPREAD, 1));
-assertEquals(first, scene.shards().gaps(SPREAD));
-}); }
+    @Test
+    void aRestoreIntoMoreShardsHasGapsThatNeverMove() throws Exception {
+        NodeScene.play(scene -> {
+            List<History> streams = List.of(scene.create(PLAIN), scene.create(SPREAD));
+            scene.operator().restoreAfter(() -> streams.forEach(stream -> scene.appendToEach(stream, 1)), streams, 4);
+            scene.settle();
+            streams.forEach(scene::checkWhole);
+            List<Gap> first = scene.shards().gaps(SPREAD);
+            assertEquals(List.of(0, 1, 2), first.stream().map(Gap::member).toList());
+            scene.site().handOver(() -> {});
+            scene.kill(scene.owner(SPREAD, 1));
+            assertEquals(first, scene.shards().gaps(SPREAD));
+        });
+    }
 
-@Test void aNodeWithAnotherSecretIsRefusedAlsoAfterALossOfRedis() throws Exception { NodeScene.play(scene -> {
-scene.world().emptyRedis(); scene.site().run(5_000);
-scene.shards().settings.put("cluster.secret", "x".repeat(32));
-assertTrue(scene.site().tryStart().contains("cluster.secret"));
-}); }
+    @Test
+    void aNodeWithAnotherSecretIsRefusedAlsoAfterALossOfRedis() throws Exception {
+        NodeScene.play(scene -> {
+            scene.world().emptyRedis();
+            scene.site().run(5_000);
+            scene.shards().settings.put("cluster.secret", "x".repeat(32));
+            assertTrue(scene.site().tryStart().contains("cluster.secret"));
+        });
+    }
 
-@Test void aNewFormatIsMarkedInTheFolderOfEachShard() throws Exception { NodeScene.play( "archive.blocks=false", scene -> {
-scene.create(SPREAD);
-scene.world().folders.forEach((folder, objects) -> assertTrue(objects.keySet().stream().anyMatch(FormatMark::isMark), folder));
-}); }
-
+    @Test
+    void aNewFormatIsMarkedInTheFolderOfEachShard() throws Exception {
+        NodeScene.play("archive.blocks=false", scene -> { scene.create(StreamKind.SPREAD_WINDOWED);
+            scene.world()
+                    .folders
+                    .forEach((folder, objects) ->
+                            assertTrue(objects.keySet().stream().anyMatch(FormatMark::isMark), folder));
+        });
+    }
 }

@@ -1,39 +1,40 @@
 package dev.tidemark.simulation;
 
-import java.util.ArrayList;
-import dev.tidemark.tier.BackupCut;
-import dev.tidemark.event.Finding;
-import java.util.Arrays;
 import dev.tidemark.backend.Backend;
-import dev.tidemark.tier.Backup;
-import io.vertx.core.buffer.Buffer;
-import java.io.ByteArrayInputStream;
-import dev.tidemark.runtime.CallerContext;
 import dev.tidemark.backend.ClusterAdmin;
 import dev.tidemark.cluster.init.ClusterInit;
-import dev.tidemark.server.ClusterNode;
 import dev.tidemark.cluster.init.ClusterRestore;
-import java.net.ConnectException;
 import dev.tidemark.event.Event;
-import java.util.function.Function;
-import io.vertx.core.Future;
-import java.io.IOException;
-import io.vertx.core.json.JsonObject;
-import java.util.LinkedHashMap;
-import java.util.List;
-import dev.tidemark.stream.LiveStream;
-import java.util.Map;
-import dev.tidemark.tier.MemoryStore;
+import dev.tidemark.event.Finding;
+import dev.tidemark.event.StoredFormat;
 import dev.tidemark.event.id.Position;
 import dev.tidemark.event.id.Problem;
-import dev.tidemark.read.Seam;
-import dev.tidemark.event.StoredFormat;
-import dev.tidemark.read.StreamCopy;
 import dev.tidemark.event.id.StreamName;
-import java.util.concurrent.TimeUnit;
+import dev.tidemark.read.Seam;
+import dev.tidemark.read.StreamCopy;
 import dev.tidemark.read.Verification;
-import io.vertx.core.Vertx;
+import dev.tidemark.runtime.CallerContext;
+import dev.tidemark.server.ClusterNode;
 import dev.tidemark.simulation.machine.World;
+import dev.tidemark.stream.LiveStream;
+import dev.tidemark.tier.Backup;
+import dev.tidemark.tier.BackupCut;
+import dev.tidemark.tier.MemoryStore;
+import io.vertx.core.Future;
+import io.vertx.core.Vertx;
+import io.vertx.core.buffer.Buffer;
+import io.vertx.core.json.JsonObject;
+import java.io.ByteArrayInputStream;
+import java.io.IOException;
+import java.net.ConnectException;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Function;
+
 /** The operator of a cluster: asks for its status, drains nodes, checks streams, and restores backups. Plays the HTTP between the nodes. */
 record Operator(World world, Site site, Model model) implements ClusterAdmin.Peers {
     private <T> Future<T> ask(String what, Function<ClusterNode.Parts, Future<T>> request) {
@@ -51,21 +52,34 @@ record Operator(World world, Site site, Model model) implements ClusterAdmin.Pee
 
     // ---- nodes
 
-    JsonObject status() { return get("the status", node -> node.admin().status(this)); }
+    JsonObject status() {
+        return get("the status", node -> node.admin().status(this));
+    }
 
     /** False if the cluster refuses. */
-    boolean drain(Owner drained, boolean drains) { return ask("drain " + drained + " " + drains, node -> node.admin().drain(drained.toString(), drains, this)).succeeded(); }
+    boolean drain(Owner drained, boolean drains) {
+        return ask("drain " + drained + " " + drains, node -> node.admin().drain(drained.toString(), drains, this))
+                .succeeded();
+    }
 
-    @Override public Future<JsonObject> report(String url) { return at(url, ClusterAdmin::report); }
+    @Override
+    public Future<JsonObject> report(String url) {
+        return at(url, ClusterAdmin::report);
+    }
 
-    @Override public Future<Void> drain(String url, String id, boolean drains) {
-        return at(url, admin -> admin.drainHere(id, drains)).recover(failure -> Future.failedFuture(Problem.unavailable(Problem.Stored.UNKNOWN, failure.toString())));
+    @Override
+    public Future<Void> drain(String url, String id, boolean drains) {
+        return at(url, admin -> admin.drainHere(id, drains))
+                .recover(failure ->
+                        Future.failedFuture(Problem.unavailable(Problem.Stored.UNKNOWN, failure.toString())));
     }
 
     private <T> Future<T> at(String url, Function<ClusterAdmin, Future<T>> call) {
         for (Owner process : site.processes) {
             if (process instanceof Owner.OfNode node && node.url.equals(url) && !world.links.refuses(url)) {
-                return CallerContext.of(Vertx.currentContext().owner()).here(node.send(backend -> call.apply(node.parts.admin()))).timeout(2, TimeUnit.SECONDS);
+                return CallerContext.of(Vertx.currentContext().owner())
+                        .here(node.send(backend -> call.apply(node.parts.admin())))
+                        .timeout(2, TimeUnit.SECONDS);
             }
         }
         return Future.failedFuture(new ConnectException("Connection refused"));
@@ -76,24 +90,52 @@ record Operator(World world, Site site, Model model) implements ClusterAdmin.Pee
     /** Checks the names that any node lists, and that each member of a spread stream agrees with its head. */
     void checkStreams(List<History> streams) {
         List<String> names = get("the names", node -> node.names().list(List.of(""), "", 100));
-        world.check(names.equals(streams.stream().map(stream -> stream.kind.stream.value()).sorted().toList()), "the cluster lists %s", names);
-        world.check(get("the count", node -> node.names().count(List.of(""))) == names.size(), "the cluster miscounts %s", names);
+        world.check(
+                names.equals(streams.stream()
+                        .map(stream -> stream.kind.stream.value())
+                        .sorted()
+                        .toList()),
+                "the cluster lists %s",
+                names);
+        world.check(
+                get("the count", node -> node.names().count(List.of(""))) == names.size(),
+                "the cluster miscounts %s",
+                names);
         for (History stream : streams) {
             StreamName name = stream.kind.stream;
             for (int index = 1; index < stream.kind.members(); index++) {
-                LiveStream member = site.shard(site.shardOf(name, index)).streams().find(name);
-                world.check(member != null && member.id().equals(stream.id) && (stream.mayHaveGap || member.settings().liveMaxEvents() == site.find(name).settings().liveMaxEvents()), "member %d of %s doesn't follow its head", index, stream.id);
+                LiveStream member =
+                        site.shard(site.shardOf(name, index)).streams().find(name);
+                world.check(
+                        member != null
+                                && member.id().equals(stream.id)
+                                && (stream.mayHaveGap
+                                        || member.settings().liveMaxEvents()
+                                                == site.find(name).settings().liveMaxEvents()),
+                        "member %d of %s doesn't follow its head",
+                        index,
+                        stream.id);
             }
-            if (!stream.mayHaveGap && stream.kind != StreamKind.AGING && stream.finish == null && !stream.events.isEmpty()) { checkEvents(stream); }
+            if (!stream.mayHaveGap
+                    && stream.kind != StreamKind.AGING
+                    && stream.finish == null
+                    && !stream.events.isEmpty()) {
+                checkEvents(stream);
+            }
         }
     }
 
     private void checkEvents(History stream) {
         StreamName name = stream.kind.stream;
         long length = get("the length", node -> node.backend().reads().length(name));
-        world.check(length == stream.events.size(), "%s counts %d of %d events", stream.id, length, stream.events.size());
+        world.check(
+                length == stream.events.size(), "%s counts %d of %d events", stream.id, length, stream.events.size());
         History.Sent any = world.oneOf(List.copyOf(stream.events.values()));
-        Event found = get("an event", node -> node.backend().reads().event(name, stream.id.generation().idText(any.id)));
+        Event found = get(
+                "an event",
+                node -> node.backend()
+                        .reads()
+                        .event(name, stream.id.generation().idText(any.id)));
         world.check(Arrays.equals(found.payload(), any.payload), "%s gives another event for %s", stream.id, any.id);
         Seam seam = get("the seam", node -> node.backend().reads().seam(name));
         world.check(seam.tail().equals(stream.events.lastKey()), "the seam of %s ends at %s", stream.id, seam.tail());
@@ -102,7 +144,10 @@ record Operator(World world, Site site, Model model) implements ClusterAdmin.Pee
 
     private Future<Void> findNothing(Verification check) {
         return check.next().compose(step -> {
-            world.check(step.findings().stream().allMatch(found -> found.kind() == Finding.Kind.NOTE), "verify finds %s", step.findings());
+            world.check(
+                    step.findings().stream().allMatch(found -> found.kind() == Finding.Kind.NOTE),
+                    "verify finds %s",
+                    step.findings());
             return step.end() ? Future.succeededFuture() : findNothing(check);
         });
     }
@@ -120,17 +165,28 @@ record Operator(World world, Site site, Model model) implements ClusterAdmin.Pee
         MemoryStore saved = new MemoryStore();
         Backup backup = Backup.open(saved);
         Map<History, Position> cuts = new LinkedHashMap<>();
-        for (History stream : streams) { cuts.put(stream, save(stream, backup)); }
+        for (History stream : streams) {
+            cuts.put(stream, save(stream, backup));
+        }
         traffic.run();
         site.awaitResponses();
         site.killAll();
         world.note("a restore");
         MemoryStore tier = new MemoryStore();
-        var unused = new ClusterRestore(saved, tier, new ClusterInit.Options("backup", "simulated", shards, false, true), site.owner.machine.remains(), world::comment).run();
+        var unused = new ClusterRestore(
+                        saved,
+                        tier,
+                        new ClusterInit.Options("backup", "simulated", shards, false, true),
+                        site.owner.machine.remains(),
+                        world::comment)
+                .run();
         world.emptyRedis();
         world.addShards(shards);
         world.folders.values().forEach(Map::clear);
-        tier.objects.forEach((name, bytes) -> { int folder = name.startsWith("shard-") ? name.indexOf('/') + 1 : 0; world.folders.get(name.substring(0, folder)).put(name.substring(folder), bytes); });
+        tier.objects.forEach((name, bytes) -> {
+            int folder = name.startsWith("shard-") ? name.indexOf('/') + 1 : 0;
+            world.folders.get(name.substring(0, folder)).put(name.substring(folder), bytes);
+        });
         site.plan.settings().put("cluster.shards", Integer.toString(shards));
         model.restore(cuts);
         site.start();
@@ -139,20 +195,42 @@ record Operator(World world, Site site, Model model) implements ClusterAdmin.Pee
     private Position save(History stream, Backup backup) throws IOException {
         StreamName name = stream.kind.stream;
         Position cut = atOwner(name, 0, backend -> backend.folds().foldNow(name));
-        List<BackupCut.Member> ends = new ArrayList<>(); boolean isSpread = stream.kind.members() > 1;
+        List<BackupCut.Member> ends = new ArrayList<>();
+        boolean isSpread = stream.kind.members() > 1;
         for (int index = 0; index < stream.kind.members(); index++) {
             int member = index;
-            Function<Position, StreamCopy> after = from -> atOwner(name, member, backend -> (isSpread ? backend.of(name, member) : backend).reads().copy(name, from)).inFormat(StoredFormat.newest());
+            Function<Position, StreamCopy> after = from -> atOwner(
+                            name,
+                            member,
+                            backend -> (isSpread ? backend.of(name, member) : backend)
+                                    .reads()
+                                    .copy(name, from))
+                    .inFormat(StoredFormat.newest());
             StreamCopy first = after.apply(Position.ZERO);
             String record = atOwner(name, member, backend -> first.record());
-            if (isSpread && member == 0) { backup.spreadRecord(stream.id, record); }
+            if (isSpread && member == 0) {
+                backup.spreadRecord(stream.id, record);
+            }
             Backup part = isSpread ? backup.member(member) : backup;
             part.record(stream.id, record);
             for (long added = 1; added > 0; ) {
                 StreamCopy copy = after.apply(part.through(stream.id));
-                added = part.add(stream.id, new ByteArrayInputStream(atOwner(name, member, backend -> segment(copy, Buffer.buffer())))); } ends.add(new BackupCut.Member(part.through(stream.id), List.of())); } if (isSpread) { backup.cut(stream.id, new BackupCut(cut, ends)); }
+                added = part.add(
+                        stream.id,
+                        new ByteArrayInputStream(atOwner(name, member, backend -> segment(copy, Buffer.buffer()))));
+            }
+            ends.add(new BackupCut.Member(part.through(stream.id), List.of()));
+        }
+        if (isSpread) {
+            backup.cut(stream.id, new BackupCut(cut, ends));
+        }
         return cut;
     }
 
-    private static Future<byte[]> segment(StreamCopy copy, Buffer bytes) { return copy.next().compose(piece -> piece.length == 0 ? Future.succeededFuture(bytes.getBytes()) : segment(copy, bytes.appendBytes(piece))); }
+    private static Future<byte[]> segment(StreamCopy copy, Buffer bytes) {
+        return copy.next()
+                .compose(piece -> piece.length == 0
+                        ? Future.succeededFuture(bytes.getBytes())
+                        : segment(copy, bytes.appendBytes(piece)));
+    }
 }

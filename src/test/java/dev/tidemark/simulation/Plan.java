@@ -77,10 +77,17 @@ record Plan(
         if (kind == Kind.SERVER_WITH_TIER) {
             settings.put("tier.required", Boolean.toString(world.planDice.oneIn(2)));
         }
-        int shards = kind == Kind.CLUSTER ? world.planDice.oneOf(List.of(1, 3, 3, 4)) : 1; if (kind == Kind.CLUSTER) { settings.put("cluster.shards", Integer.toString(shards)); }
+        int shards = kind == Kind.CLUSTER ? world.planDice.oneOf(List.of(1, 3, 3, 4)) : 1;
+        if (kind == Kind.CLUSTER) {
+            settings.put("cluster.shards", Integer.toString(shards));
+        }
 
         List<StreamKind> streams = new ArrayList<>(List.of(StreamKind.values()));
-        streams.removeIf(stream -> stream.members() > 1); Collections.shuffle(streams, world.planDice); if (shards > 1) { streams.add(0, world.planDice.oneIn(4) ? StreamKind.SPREAD_WINDOWED : StreamKind.SPREAD); }
+        streams.removeIf(stream -> stream.members() > 1);
+        Collections.shuffle(streams, world.planDice);
+        if (shards > 1) {
+            streams.add(0, world.planDice.oneIn(4) ? StreamKind.SPREAD_WINDOWED : StreamKind.SPREAD);
+        }
         // Only the clock bounds the lost ids if their reservation is lost too.
         boolean clockGoesBack = world.planDice.oneIn(3) && (loss == Loss.NOTHING || kind == Kind.SERVER);
         return new Plan(

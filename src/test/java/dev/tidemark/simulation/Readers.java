@@ -1,8 +1,5 @@
 package dev.tidemark.simulation;
 
-import java.util.stream.IntStream;
-import dev.tidemark.read.PositionRange;
-import dev.tidemark.read.TailAnswer;
 import dev.tidemark.backend.Backend;
 import dev.tidemark.event.chunk.Slice;
 import dev.tidemark.event.filter.Filter;
@@ -11,8 +8,10 @@ import dev.tidemark.event.id.Gap;
 import dev.tidemark.event.id.Position;
 import dev.tidemark.event.id.Problem;
 import dev.tidemark.keeper.KeeperStream;
+import dev.tidemark.read.PositionRange;
 import dev.tidemark.read.ReadRequest;
 import dev.tidemark.read.Reads;
+import dev.tidemark.read.TailAnswer;
 import dev.tidemark.read.View;
 import dev.tidemark.search.Search;
 import dev.tidemark.search.SearchFigures;
@@ -24,6 +23,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.NavigableSet;
 import java.util.TreeSet;
+import java.util.stream.IntStream;
 
 /** The clients that read ranges and tails. A complete response has each event that was known before the request, or names its gap. */
 record Readers(World world, Site site) {
@@ -66,7 +66,16 @@ record Readers(World world, Site site) {
                         what,
                         backend -> (filters
                                         ? search(backend, stream).scan(request)
-                                        : view == View.SEALED && world.oneIn(2) ? backend.reads().scan(stream.kind.stream, new PositionRange(after, Position.MAX, Long.MAX_VALUE, descending)) : backend.reads().scan(stream.kind.stream, request))
+                                        : view == View.SEALED && world.oneIn(2)
+                                                ? backend.reads()
+                                                        .scan(
+                                                                stream.kind.stream,
+                                                                new PositionRange(
+                                                                        after,
+                                                                        Position.MAX,
+                                                                        Long.MAX_VALUE,
+                                                                        descending))
+                                                : backend.reads().scan(stream.kind.stream, request))
                                 .compose(scan -> pull(stream, scan, descending, got)))
                 .map(end -> {
                     world.trace("< " + what + ": " + got.ids.size() + " " + got.gaps + " " + got.complete);
@@ -114,7 +123,12 @@ record Readers(World world, Site site) {
         return stream.kind.isFinalWhenRead()
                 && stream.kind != StreamKind.AGING
                 && site.isServed()
-                && IntStream.range(0, stream.kind.members()).allMatch(member -> site.shard(site.shardOf(stream.kind.stream, member)).streams().find(stream.kind.stream) instanceof KeeperStream kept && kept.isLossStored(0));
+                && IntStream.range(0, stream.kind.members())
+                        .allMatch(member -> site.shard(site.shardOf(stream.kind.stream, member))
+                                                .streams()
+                                                .find(stream.kind.stream)
+                                        instanceof KeeperStream kept
+                                && kept.isLossStored(0));
     }
 
     private Future<Void> pull(History stream, Reads.Scan scan, boolean descending, Pages got) {
@@ -160,12 +174,23 @@ record Readers(World world, Site site) {
                 Filter.parse(History.FILTER),
                 client,
                 new SearchFigures(),
-                site.processes.stream().filter(process -> process.backend() == backend).findAny().orElseThrow().machine.memory().clients);
+                site.processes.stream()
+                        .filter(process -> process.backend() == backend)
+                        .findAny()
+                        .orElseThrow()
+                        .machine
+                        .memory()
+                        .clients);
     }
 
-    void tail(History stream) { var unused = tail(stream, 1 + world.random.nextInt(12), stream.kind.isFinalWhenRead() && world.oneIn(2) ? View.SEALED : View.LIVE); }
+    void tail(History stream) {
+        var unused = tail(
+                stream,
+                1 + world.random.nextInt(12),
+                stream.kind.isFinalWhenRead() && world.oneIn(2) ? View.SEALED : View.LIVE);
+    }
 
-Future<TailAnswer> tail(History stream, int wanted, View view) {
+    Future<TailAnswer> tail(History stream, int wanted, View view) {
         List<Position> due = List.copyOf(stream.events.keySet());
         return site.send(
                         "tail " + wanted + " of " + stream.id,
@@ -191,7 +216,10 @@ Future<TailAnswer> tail(History stream, int wanted, View view) {
                                 stream.id,
                                 id);
                     }
-                    if (view == View.SEALED && tail.complete()) { stream.sealed(tail.cursor().position()); } world.count("tails");
+                    if (view == View.SEALED && tail.complete()) {
+                        stream.sealed(tail.cursor().position());
+                    }
+                    world.count("tails");
                 });
     }
 }

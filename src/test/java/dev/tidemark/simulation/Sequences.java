@@ -99,9 +99,12 @@ final class Sequences {
     void renew(History stream) {
         long sentMs = site.owner.machine.clock().wallMs();
         long losses = model.losses();
-        site.send(stream.kind.stream, "renew " + stream.id,
+        site.send(
+                        stream.kind.stream,
+                        "renew " + stream.id,
                         backend -> find(backend.ingest().durable(stream.kind.stream), stream)
-                                .compose(site.shard(site.shardOf(stream.kind.stream, 0)).streams()::renew))
+                                .compose(site.shard(site.shardOf(stream.kind.stream, 0))
+                                        .streams()::renew))
                 .onSuccess(renewed -> {
                     world.count("renewals");
                     if (losses == model.losses()) {

@@ -12,7 +12,6 @@ import dev.tidemark.event.id.StreamName;
 import dev.tidemark.event.id.StripeId;
 import dev.tidemark.ingest.ProducerHeaders;
 import dev.tidemark.keeper.KeeperStream;
-import dev.tidemark.livelog.FakeLiveLog;
 import dev.tidemark.read.View;
 import dev.tidemark.simulation.machine.World;
 import dev.tidemark.support.Seed;
@@ -160,7 +159,8 @@ final class ShardScene extends ScriptedClient {
         start();
     }
 
-    void emptyRedis() { world.emptyRedis();
+    void emptyRedis() {
+        world.emptyRedis();
         model.lose(false);
     }
 

@@ -1,9 +1,8 @@
 package dev.tidemark.simulation;
 
-import dev.tidemark.cluster.LocalShards;
-import dev.tidemark.shard.Shard;
 import dev.tidemark.archive.Archive;
 import dev.tidemark.archive.ArchiveTroubles;
+import dev.tidemark.cluster.LocalShards;
 import dev.tidemark.event.id.Position;
 import dev.tidemark.event.id.StreamId;
 import dev.tidemark.event.id.StreamName;
@@ -42,7 +41,8 @@ final class ShardSimulation {
     private final Writers writers;
     private final Readers readers;
     private final Consumers consumers;
-    private final Sequences sequences; private final Operator operator;
+    private final Sequences sequences;
+    private final Operator operator;
     private final Map<StreamId, Follower> followers = new HashMap<>();
 
     ShardSimulation(World world, Path work) {
@@ -54,7 +54,8 @@ final class ShardSimulation {
         writers = new Writers(world, site, model);
         readers = new Readers(world, site);
         consumers = new Consumers(world, site, model);
-        sequences = new Sequences(world, site, model); operator = new Operator(world, site, model);
+        sequences = new Sequences(world, site, model);
+        operator = new Operator(world, site, model);
     }
 
     /** @throws AssertionError if the shard breaks a promise */
@@ -85,11 +86,17 @@ final class ShardSimulation {
             if (!endsIdle) {
                 streams().forEach(readers::read);
             }
-            readEverything(); if (plan.inCluster()) { operator.checkStreams(streams());
-if (!streams().isEmpty() && world.faultDice.oneIn(4)) { operator.restoreAfter(this::burst, streams(), plan.shards() == 3 ? 4 : plan.shards()); readEverything(); } }
-deleteEverything();
+            readEverything();
+            if (plan.inCluster()) {
+                operator.checkStreams(streams());
+                if (!streams().isEmpty() && world.faultDice.oneIn(4)) {
+                    operator.restoreAfter(this::burst, streams(), plan.shards() == 3 ? 4 : plan.shards());
+                    readEverything();
+                }
+            }
+            deleteEverything();
             if (!plan.inCluster() && plan.loss() == Plan.Loss.NOTHING) {
-                
+
                 new SpoiledFile(new ScriptedClient(world, site), plan.hasTier()).run();
             }
         } finally {
@@ -114,8 +121,9 @@ deleteEverything();
         plan.streams().forEach(model::look);
 
         model.age();
-        List<ArchiveTroubles.Trouble> damage =
-                site.shards().flatMap(shard -> shard.figures().archive().troubles().all().stream()).toList();
+        List<ArchiveTroubles.Trouble> damage = site.shards()
+                .flatMap(shard -> shard.figures().archive().troubles().all().stream())
+                .toList();
         world.check(
                 damage.isEmpty() || plan.loss() == Plan.Loss.QUEUE_END,
                 "an archive is damaged: %s",
@@ -134,10 +142,14 @@ deleteEverything();
 
     private void step() throws IOException {
         int dice = world.faultDice.nextInt(100);
-// The first stream is the spread one, if there is any.
-StreamKind kind = plan.shards() > 1 && world.oneIn(4) ? plan.streams().get(0) : world.oneOf(plan.streams());
-site.aimAt(site.shardOf(kind.stream, world.faultDice.nextInt(kind.members())));
-if (dice < 4 && plan.processes() > 1) { burst(); faults.disturbNode(); } else if (dice < 76) { request(kind);
+        // The first stream is the spread one, if there is any.
+        StreamKind kind = plan.shards() > 1 && world.oneIn(4) ? plan.streams().get(0) : world.oneOf(plan.streams());
+        site.aimAt(site.shardOf(kind.stream, world.faultDice.nextInt(kind.members())));
+        if (dice < 4 && plan.processes() > 1) {
+            burst();
+            faults.disturbNode();
+        } else if (dice < 76) {
+            request(kind);
         } else if (dice < 88) {
             pause(world.random.nextInt(
                     !world.oneIn(10) ? 5_000 : plan.defaultLags() && world.oneIn(4) ? 450_000 : 40_000));
@@ -187,7 +199,9 @@ if (dice < 4 && plan.processes() > 1) { burst(); faults.disturbNode(); } else if
         } else if (dice < 31 && dice >= 25 && kind.arrivesInOrder()) {
             appendStale(stream);
             sequences.append(stream, writers.newEvent(stream));
-        } else if (dice < 37 && site.any() instanceof Owner.OfNode node) { var unused = writers.store(stream, node, world.oneIn(2)); } else if (dice < 55) {
+        } else if (dice < 37 && site.any() instanceof Owner.OfNode node) {
+            var unused = writers.store(stream, node, world.oneIn(2));
+        } else if (dice < 55) {
             writers.append(stream);
         } else if (dice < 58) {
             var unused = writers.fold(stream);
@@ -195,7 +209,8 @@ if (dice < 4 && plan.processes() > 1) { burst(); faults.disturbNode(); } else if
             readers.read(stream);
         } else if (dice < 73) {
             readers.tail(stream);
-        } else if (dice < 81) { follower(stream).goOn();
+        } else if (dice < 81) {
+            follower(stream).goOn();
         } else {
             var unused = consumers.use(stream);
         }
@@ -256,13 +271,18 @@ if (dice < 4 && plan.processes() > 1) { burst(); faults.disturbNode(); } else if
 
     /** Waits until the shard has been calm for a while. */
     private void rest() throws IOException {
-        site.processes.forEach(process -> process.machine.killAfterWrites(Integer.MAX_VALUE)); long endMs = world.time.elapsedMs() + 600_000;
+        site.processes.forEach(process -> process.machine.killAfterWrites(Integer.MAX_VALUE));
+        long endMs = world.time.elapsedMs() + 600_000;
         long sinceMs = world.time.elapsedMs()
                 + Math.max(
                         0,
                         Math.max(
                                         world.time.latestWallMs(),
-                                        site.shards().mapToLong(shard -> shard.figures().ids().startMs()).max().orElseThrow())
+                                        site.shards()
+                                                .mapToLong(shard ->
+                                                        shard.figures().ids().startMs())
+                                                .max()
+                                                .orElseThrow())
                                 - world.time.wallMs());
         while (world.time.elapsedMs() < Math.max(sinceMs, site.calmSinceMs()) + REST_MS) {
             world.check(world.time.elapsedMs() < endMs, "the shard never gets its archives");
@@ -314,9 +334,14 @@ if (dice < 4 && plan.processes() > 1) { burst(); faults.disturbNode(); } else if
         world.check(site.owner.await("a read", read) && read.result(), "%s can't be read without a fault", stream.id);
     }
 
-    private void checkFreed(ClientMemory memory) { world.check(memory.waiting() == 0 && memory.storageBytes() == 0, "readers still hold memory"); for (MemoryUse use : MemoryUse.values()) { world.check(memory.bytes(use) == 0, "memory for %s isn't freed", use); } }
+    private void checkFreed(ClientMemory memory) {
+        world.check(memory.waiting() == 0 && memory.storageBytes() == 0, "readers still hold memory");
+        for (MemoryUse use : MemoryUse.values()) {
+            world.check(memory.bytes(use) == 0, "memory for %s isn't freed", use);
+        }
+    }
 
-private void deleteEverything() throws IOException {
+    private void deleteEverything() throws IOException {
         streams().forEach(writers::delete);
         if (world.oneIn(2)) {
             world.time.run(world.random.nextInt(40));
@@ -328,8 +353,22 @@ private void deleteEverything() throws IOException {
         streams().forEach(writers::delete);
         rest();
         world.check(streams().isEmpty(), "a stream can't be deleted");
-        List<String> left = new ArrayList<>(); for (Owner process : site.processes) { checkFreed(process.machine.memory().clients); } for (int shard = 0; shard < plan.shards(); shard++) { site.aimAt(shard); Path data = plan.inCluster() ? site.data.resolve(LocalShards.folder(shard)) : site.data; try (Stream<Path> files = Files.walk(data)) { files.filter(Files::isRegularFile).forEach(file -> left.add(data.relativize(file).toString())); } }
-        world.folders.values().stream().flatMap(folder -> folder.keySet().stream()).filter(name -> name.endsWith(".seg") && !world.lateUploads.contains(name)).forEach(left::add);
+        List<String> left = new ArrayList<>();
+        for (Owner process : site.processes) {
+            checkFreed(process.machine.memory().clients);
+        }
+        for (int shard = 0; shard < plan.shards(); shard++) {
+            site.aimAt(shard);
+            Path data = plan.inCluster() ? site.data.resolve(LocalShards.folder(shard)) : site.data;
+            try (Stream<Path> files = Files.walk(data)) {
+                files.filter(Files::isRegularFile)
+                        .forEach(file -> left.add(data.relativize(file).toString()));
+            }
+        }
+        world.folders.values().stream()
+                .flatMap(folder -> folder.keySet().stream())
+                .filter(name -> name.endsWith(".seg") && !world.lateUploads.contains(name))
+                .forEach(left::add);
         if (!model.hasLostData()) {
             world.prefixes.forEach(keys -> keys.image().keys().keySet().forEach(key -> left.add(key.toString())));
         }

@@ -24,7 +24,10 @@ class ShardSimulationTest {
                 "a start of SERVER_WITH_TIER",
                 "a start of CLUSTER",
                 "a start of an interim owner",
-                "a hand-over", "a node is paused", "links", "stores",
+                "a hand-over",
+                "a node is paused",
+                "links",
+                "stores",
                 "a kill within a write",
                 "the disk is full",
                 "default lags",
@@ -53,7 +56,7 @@ class ShardSimulationTest {
     }
 
     /** Seed 3 has three nodes. */
-@Test
+    @Test
     void aSeedGivesTheSameTraceInAnotherJvm() throws Exception {
         List<String> command = new ArrayList<>(List.of(
                 Path.of(System.getProperty("java.home"), "bin", "java").toString(),

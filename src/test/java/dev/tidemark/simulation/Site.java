@@ -1,7 +1,5 @@
 package dev.tidemark.simulation;
 
-import java.util.function.BooleanSupplier;
-import java.util.Collection;
 import com.google.errorprone.annotations.CanIgnoreReturnValue;
 import dev.tidemark.backend.Backend;
 import dev.tidemark.event.id.Problem;
@@ -22,11 +20,13 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.Collection;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.function.BooleanSupplier;
 import java.util.function.Function;
 import java.util.function.IntConsumer;
 import java.util.stream.IntStream;
@@ -71,10 +71,8 @@ final class Site {
 
     Path data;
 
-/** The process that clients connect to; null if they take any. */
-Owner via;
-
-
+    /** The process that clients connect to; null if they take any. */
+    Owner via;
 
     /** False if a script chooses all faults. */
     boolean killsStarts = true;
@@ -158,7 +156,10 @@ Owner via;
         return plan.shards() == 1 ? send(0, what, request) : sendVia(any(), what, request);
     }
 
-    Owner any() { if (via != null) { return via; }
+    Owner any() {
+        if (via != null) {
+            return via;
+        }
         List<Owner> running = processes.stream()
                 .filter(one -> one.machine.runs() && one.backend() != null)
                 .toList();
@@ -192,17 +193,32 @@ Owner via;
     }
 
     /** A shard that has left may never respond. A node's HTTP then breaks the request off, and so does this. */
-private <T> Future<T> deliver(Owner to, Function<Backend, Future<T>> request) {
- Promise<T> response = Promise.promise();
- to.send(backend -> { if (plan.inCluster()) { Collection<Backend> served = backend.spreading().served().values(); List<Backend> before = List.copyOf(served); breakOffUnless(() -> served.containsAll(before), to, response); } return request.apply(backend); }).onComplete(response::tryComplete, response::tryFail);
- return response.future();
-}
+    private <T> Future<T> deliver(Owner to, Function<Backend, Future<T>> request) {
+        Promise<T> response = Promise.promise();
+        to.send(backend -> {
+                    if (plan.inCluster()) {
+                        Collection<Backend> served =
+                                backend.spreading().served().values();
+                        List<Backend> before = List.copyOf(served);
+                        breakOffUnless(() -> served.containsAll(before), to, response);
+                    }
+                    return request.apply(backend);
+                })
+                .onComplete(response::tryComplete, response::tryFail);
+        return response.future();
+    }
 
-private void breakOffUnless(BooleanSupplier areHere, Owner at, Promise<?> response) {
- at.machine.vertx().setTimer(2 * HOLD_MS, timer -> { if (!areHere.getAsBoolean()) { response.tryFail(Problem.unavailable(Problem.Stored.UNKNOWN, "the shard has left")); } else if (!response.future().isComplete()) { breakOffUnless(areHere, at, response); } });
-}
+    private void breakOffUnless(BooleanSupplier areHere, Owner at, Promise<?> response) {
+        at.machine.vertx().setTimer(2 * HOLD_MS, timer -> {
+            if (!areHere.getAsBoolean()) {
+                response.tryFail(Problem.unavailable(Problem.Stored.UNKNOWN, "the shard has left"));
+            } else if (!response.future().isComplete()) {
+                breakOffUnless(areHere, at, response);
+            }
+        });
+    }
 
-/** Only a {@link Problem} may fail a request, and only a fault may make a shard unavailable. */
+    /** Only a {@link Problem} may fail a request, and only a fault may make a shard unavailable. */
     private <T> Future<T> expect(String what, Future<T> response) {
         world.trace("> " + what);
         long sentMs = world.time.elapsedMs();
@@ -265,9 +281,11 @@ private void breakOffUnless(BooleanSupplier areHere, Owner at, Promise<?> respon
     }
 
     /** True if a node may have sent a call twice since then, because a shard has moved or a link has broken. */
-boolean mayHaveRepeated(long sinceMs) { return plan.inCluster() && (sinceMs <= startedMs || sinceMs <= world.links.brokenMs); }
+    boolean mayHaveRepeated(long sinceMs) {
+        return plan.inCluster() && (sinceMs <= startedMs || sinceMs <= world.links.brokenMs);
+    }
 
-boolean isServed() {
+    boolean isServed() {
         for (int shard = 0; shard < plan.shards(); shard++) {
             if (!isServed(shard)) {
                 return false;
@@ -348,7 +366,7 @@ boolean isServed() {
         world.bootId += losesPower ? 1 : 0;
         for (int shard = 0; shard < plan.shards(); shard++) {
             FakeLiveLog keys = world.prefixes.get(shard);
-            if (processes.isEmpty() || ownerOf(shard) == process) {
+            if (processes.isEmpty() || (ownerOf(shard) == process && hasClaim(shard(shard)))) {
                 keys.dropConnections();
                 if (world.faultDice.oneIn(2)) {
                     keys.arriveLate();

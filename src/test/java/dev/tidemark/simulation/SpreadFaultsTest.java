@@ -1,116 +1,182 @@
 package dev.tidemark.simulation;
 
-import java.util.ArrayList;
-import dev.tidemark.livelog.FakeLiveLog;
+import static dev.tidemark.simulation.StreamKind.SPREAD;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
 import dev.tidemark.event.id.Gap;
+import dev.tidemark.event.id.Position;
+import dev.tidemark.event.id.StripeId;
+import dev.tidemark.keeper.Siblings;
+import dev.tidemark.livelog.FakeLiveLog;
+import dev.tidemark.read.SubscribeRequest;
+import dev.tidemark.read.TailAnswer;
+import dev.tidemark.read.View;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.NavigableSet;
-import dev.tidemark.event.id.Position;
-import dev.tidemark.keeper.Siblings;
-import dev.tidemark.event.id.StripeId;
-import dev.tidemark.read.SubscribeRequest;
-import dev.tidemark.read.TailAnswer;
 import org.junit.jupiter.api.Test;
-import dev.tidemark.read.View;
-import static org.junit.jupiter.api.Assertions.assertTrue;
-import static org.junit.jupiter.api.Assertions.assertEquals;
-import static org.junit.jupiter.api.Assertions.assertFalse;
-import static dev.tidemark.simulation.StreamKind.PLAIN;
-import static dev.tidemark.simulation.StreamKind.SPREAD;
+
 /** A spread stream keeps its order and its members while their nodes fail. */
 class SpreadFaultsTest {
 
-@Test void eventsSortInTheOrderOfTheirAppendsAfterAKill() throws Exception { NodeScene.play(scene -> {
-History stream = scene.create(SPREAD);
-scene.append(stream, 0); scene.kill(scene.owner(SPREAD, 0));
-List<Position> ids = new ArrayList<>();
-for (int member : List.of(0, 1, 2, 1, 0, 2, 0)) { ids.add(scene.append(stream, member)); scene.site().run(4 * Siblings.SLOWNESS); }
-assertEquals(ids.stream().sorted().toList(), ids);
-}); }
+    @Test
+    void eventsSortInTheOrderOfTheirAppendsAfterAKill() throws Exception {
+        NodeScene.play(scene -> {
+            History stream = scene.create(SPREAD);
+            scene.append(stream, 0);
+            scene.kill(scene.owner(SPREAD, 0));
+            List<Position> ids = new ArrayList<>();
+            for (int member : List.of(0, 1, 2, 1, 0, 2, 0)) {
+                ids.add(scene.append(stream, member));
+                scene.site().run(4 * Siblings.SLOWNESS);
+            }
+            assertEquals(ids.stream().sorted().toList(), ids);
+        });
+    }
 
-@Test void noReadIsCompleteWithoutAMember() throws Exception { NodeScene.play(scene -> {
-History stream = scene.create(SPREAD);
-scene.connectTo(SPREAD, 0); scene.isolate(scene.owner(SPREAD, 2));
-for (View view : View.values()) {
-TailAnswer tail = scene.await(scene.readers().tail(stream, 10, view));
-assertFalse(tail.complete()); assertEquals(List.of(2), tail.seam().missingMembers());
-assertTrue(scene.end(scene.readers().read(stream, Position.ZERO, false, view, false)).failed()); }
-}); }
+    @Test
+    void noReadIsCompleteWithoutAMember() throws Exception {
+        NodeScene.play(scene -> {
+            History stream = scene.create(SPREAD);
+            scene.connectTo(SPREAD, 0);
+            scene.isolate(scene.owner(SPREAD, 2));
+            for (View view : View.values()) {
+                TailAnswer tail = scene.await(scene.readers().tail(stream, 10, view));
+                assertFalse(tail.complete());
+                assertEquals(List.of(2), tail.seam().missingMembers());
+                assertTrue(scene.end(scene.readers().read(stream, Position.ZERO, false, view, false))
+                        .failed());
+            }
+        });
+    }
 
-@Test void aCursorRemembersProvisionalEventsOfEachMember() throws Exception { NodeScene.play(scene -> {
-History stream = scene.create(SPREAD);
-Follower follower = scene.follower(stream);
-follower.follow(scene.owner(SPREAD, 0), 60_000, View.LIVE, SubscribeRequest.Slow.ARCHIVE); scene.site().run(3_000);
-scene.isolate(scene.owner(SPREAD, 1));
-Position hidden = scene.append(stream, 1); scene.site().run(100);
-Position provisional = scene.append(stream, 2);
-scene.runUntil("the event comes", () -> follower.got.contains(provisional));
-assertFalse(follower.got.contains(hidden));
-scene.world().links.rejoin(scene.owner(SPREAD, 1).machine);
-scene.await(follower.read(View.LIVE, 100)); scene.await(follower.read(View.LIVE, 100));
-assertEquals(stream.events.keySet(), follower.got);
-}); }
+    @Test
+    void aCursorRemembersProvisionalEventsOfEachMember() throws Exception {
+        NodeScene.play(scene -> {
+            History stream = scene.create(SPREAD);
+            Follower follower = scene.follower(stream);
+            follower.follow(scene.owner(SPREAD, 0), 60_000, View.LIVE, SubscribeRequest.Slow.ARCHIVE);
+            scene.site().run(3_000);
+            scene.isolate(scene.owner(SPREAD, 1));
+            Position hidden = scene.append(stream, 1);
+            scene.site().run(100);
+            Position provisional = scene.append(stream, 2);
+            scene.runUntil("the event comes", () -> follower.got.contains(provisional));
+            assertFalse(follower.got.contains(hidden));
+            scene.world().links.rejoin(scene.owner(SPREAD, 1).machine);
+            scene.await(follower.read(View.LIVE, 100));
+            scene.await(follower.read(View.LIVE, 100));
+            assertEquals(stream.events.keySet(), follower.got);
+        });
+    }
 
-@Test void eachReadNamesTheLossOfOneMember() throws Exception { NodeScene.play(scene -> {
-History stream = scene.create(SPREAD);
-Position lost = scene.append(stream, 1); scene.appendToEach(stream, 3);
-scene.site().kill(scene.owner(SPREAD, 1), false);
-scene.keys(SPREAD, 1).removeByOthers(new StripeId(stream.id, 0), lost);
-stream.mayHaveGap = true; stream.events.get(lost).mayBeLost = true;
-scene.site().start(); scene.settle();
-for (int way = 0; way < 4; way++) { assertTrue(scene.await(scene.readers().read(stream, Position.ZERO, way % 2 == 1, View.LIVE, way > 1))); }
-assertFalse(scene.await(scene.readers().tail(stream, 12, View.LIVE)).complete());
-assertEquals(List.of(1), scene.shards().gaps(SPREAD).stream().map(Gap::member).toList());
-}); }
+    @Test
+    void eachReadNamesTheLossOfOneMember() throws Exception {
+        NodeScene.play(scene -> {
+            History stream = scene.create(SPREAD);
+            Position lost = scene.append(stream, 1);
+            scene.appendToEach(stream, 3);
+            scene.site().kill(scene.owner(SPREAD, 1), false);
+            scene.keys(SPREAD, 1).removeByOthers(new StripeId(stream.id, 0), lost);
+            stream.mayHaveGap = true;
+            stream.events.get(lost).mayBeLost = true;
+            scene.site().start();
+            scene.settle();
+            for (int way = 0; way < 4; way++) {
+                assertTrue(scene.await(scene.readers().read(stream, Position.ZERO, way % 2 == 1, View.LIVE, way > 1)));
+            }
+            assertFalse(scene.await(scene.readers().tail(stream, 12, View.LIVE)).complete());
+            assertEquals(
+                    List.of(1),
+                    scene.shards().gaps(SPREAD).stream().map(Gap::member).toList());
+        });
+    }
 
-@Test void aMemberThatIsHandedOverStaysAboveSealedPositionsAlthoughItCanAskNobody() throws Exception { NodeScene.play(scene -> {
-History stream = scene.create(SPREAD);
-Owner next = scene.site().add(); scene.settle();
-scene.owner(SPREAD, 0).machine.skewMs = 4_000;
-Position ahead = scene.append(stream, 0);
-assertTrue(scene.await(scene.readers().tail(stream, 1, View.SEALED)).complete());
-scene.isolate(next); scene.site().stop(scene.owner(SPREAD, 1), false); scene.site().awaitServed();
-assertTrue(scene.append(stream, 1).isAfter(ahead));
-}); }
+    @Test
+    void aMemberThatIsHandedOverStaysAboveSealedPositionsAlthoughItCanAskNobody() throws Exception {
+        NodeScene.play(scene -> {
+            History stream = scene.create(SPREAD);
+            Owner next = scene.site().add();
+            scene.settle();
+            scene.owner(SPREAD, 0).machine.skewMs = 4_000;
+            Position ahead = scene.append(stream, 0);
+            assertTrue(scene.await(scene.readers().tail(stream, 1, View.SEALED)).complete());
+            scene.isolate(next);
+            scene.site().stop(scene.owner(SPREAD, 1), false);
+            scene.site().awaitServed();
+            assertTrue(scene.append(stream, 1).isAfter(ahead));
+        });
+    }
 
-@Test void aChangeIsConfirmedOnlyByAllMembersAndGoesOnAtTheNextOwner() throws Exception { NodeScene.play(scene -> {
-History stream = scene.create(SPREAD);
-Owner silent = scene.owner(SPREAD, 2); scene.isolate(silent);
-assertTrue(scene.end(scene.writers().change(stream)).failed());
-scene.kill(scene.owner(SPREAD, 0)); scene.world().links.rejoin(silent.machine); scene.site().run(5_000);
-assertEquals(3, scene.site().find(SPREAD.stream).settings().liveMaxEvents());
-scene.operator().checkStreams(List.of(stream));
-}); }
+    @Test
+    void aChangeIsConfirmedOnlyByAllMembersAndGoesOnAtTheNextOwner() throws Exception {
+        NodeScene.play(scene -> {
+            History stream = scene.create(SPREAD);
+            Owner silent = scene.owner(SPREAD, 2);
+            scene.isolate(silent);
+            assertTrue(scene.end(scene.writers().change(stream)).failed());
+            scene.kill(scene.owner(SPREAD, 0));
+            scene.world().links.rejoin(silent.machine);
+            scene.site().run(5_000);
+            assertEquals(3, scene.site().find(SPREAD.stream).settings().liveMaxEvents());
+            scene.operator().checkStreams(List.of(stream));
+        });
+    }
 
-@Test void aMemberWhoseFirstCreationFailsKeepsItsEvents() throws Exception { NodeScene.play(scene -> {
-scene.keys(SPREAD, 1).executeThenUnknown(FakeLiveLog.Command.CREATE_STREAM);
-History stream = scene.create(SPREAD);
-scene.site().run(11_000); scene.kill(scene.owner(SPREAD, 1)); scene.checkWhole(stream);
-}); }
+    @Test
+    void aMemberWhoseFirstCreationFailsKeepsItsEvents() throws Exception {
+        NodeScene.play(scene -> {
+            scene.keys(SPREAD, 1).executeThenUnknown(FakeLiveLog.Command.CREATE_STREAM);
+            History stream = scene.create(SPREAD);
+            scene.site().run(11_000);
+            scene.kill(scene.owner(SPREAD, 1));
+            scene.checkWhole(stream);
+        });
+    }
 
-@Test void aMemberThatIsLostIsMadeAnewWithAGap() throws Exception { NodeScene.play(scene -> {
+    @Test
+    void aMemberThatIsLostIsMadeAnewWithAGap() throws Exception {
+        NodeScene.play(scene -> {
+            int shard = scene.site().shardOf(SPREAD.stream, 2);
 
-int shard = scene.site().shardOf(SPREAD.stream, 2);
+            History stream = scene.create(SPREAD);
+            scene.site().kill(scene.owner(SPREAD, 2), false);
+            scene.world().folders.get("shard-" + shard + "/").keySet().removeIf(name -> name.startsWith("s/spread/"));
+            scene.shards().emptyRedis();
+            scene.site().start();
+            scene.settle();
+            scene.checkWhole(stream);
+            scene.appendToEach(stream, 1);
+            scene.checkWhole(stream);
+        });
+    }
 
-History stream = scene.create(SPREAD);
-scene.site().kill(scene.owner(SPREAD, 2), false);
-scene.world().folders.get("shard-" + shard + "/").keySet().removeIf(name -> name.startsWith("s/spread/")); scene.shards().emptyRedis();
-scene.site().start(); scene.settle(); scene.checkWhole(stream);
-scene.appendToEach(stream, 1); scene.checkWhole(stream);
-}); }
-
-@Test void theOldestEventsOfAllMembersGoFirst() throws Exception { NodeScene.play(scene -> {
-History stream = scene.create(SPREAD);
-for (int day = 0; day < 3; day++) {
-scene.site().killAll(); scene.world().time.run(86_400_000); scene.site().start(); scene.settle();
-scene.appendToEach(stream, 300); scene.await(scene.writers().fold(stream)); }
-scene.await(scene.site().send(SPREAD.stream, "a limit", backend -> backend.ingest().put(SPREAD.stream, Map.of("archive_max_bytes", "1KiB"))));
-scene.site().run(90_000);
-NavigableSet<Position> kept = scene.shards().read("spread").byId().navigableKeySet();
-assertTrue(kept.size() < stream.events.size());
-assertEquals(stream.events.tailMap(kept.first()).keySet(), kept);
-assertEquals(kept.size(), (long) scene.await(scene.site().send("the length", backend -> backend.reads().length(SPREAD.stream))));
-}); }
-
+    @Test
+    void theOldestEventsOfAllMembersGoFirst() throws Exception {
+        NodeScene.play(scene -> {
+            History stream = scene.create(SPREAD);
+            for (int day = 0; day < 3; day++) {
+                scene.site().killAll();
+                scene.world().time.run(86_400_000);
+                scene.site().start();
+                scene.settle();
+                scene.appendToEach(stream, 300);
+                scene.await(scene.writers().fold(stream));
+            }
+            scene.await(scene.site()
+                    .send(
+                            SPREAD.stream,
+                            "a limit",
+                            backend -> backend.ingest().put(SPREAD.stream, Map.of("archive_max_bytes", "1KiB"))));
+            scene.site().run(90_000);
+            NavigableSet<Position> kept = scene.shards().read("spread").byId().navigableKeySet();
+            assertTrue(kept.size() < stream.events.size());
+            assertEquals(stream.events.tailMap(kept.first()).keySet(), kept);
+            assertEquals(kept.size(), (long) scene.await(
+                    scene.site().send("the length", backend -> backend.reads().length(SPREAD.stream))));
+        });
+    }
 }

@@ -16,7 +16,8 @@ enum StreamKind {
     AGING(Map.of("roll", "hourly", "archive_max_age", StreamKind.PRUNED_MS + "ms")),
     EXPIRING(Map.of("expire_after", StreamKind.EXPIRES_MS + "ms", "expire_from", "use")),
     FINISHING(Map.of("finish_after_idle", StreamKind.FINISHES_MS + "ms")),
-SPREAD(Map.of("spread", 3)), SPREAD_WINDOWED(Map.of("spread", 2, "acceptance_window", "1s"));
+    SPREAD(Map.of("spread", 3)),
+    SPREAD_WINDOWED(Map.of("spread", 2, "acceptance_window", "1s"));
 
     static final long PRUNED_MS = 3_600_000;
     static final long EXPIRES_MS = 20_000;
@@ -30,12 +31,19 @@ SPREAD(Map.of("spread", 3)), SPREAD_WINDOWED(Map.of("spread", 2, "acceptance_win
     }
 
     boolean arrivesInOrder() {
-        return this != STRIPED && !hasWindow() && members() == 1; }
+        return this != STRIPED && !hasWindow() && members() == 1;
+    }
 
-boolean hasWindow() { return settings.containsKey("acceptance_window"); }
+    boolean hasWindow() {
+        return settings.containsKey("acceptance_window");
+    }
 
-int members() { return (int) settings.getOrDefault("spread", 1); }
+    int members() {
+        return (int) settings.getOrDefault("spread", 1);
+    }
 
-/** True if a sealed read has each event that was acknowledged before, and if a refused append leaves no hole. */
-boolean isFinalWhenRead() { return arrivesInOrder() || this == SPREAD; }
+    /** True if a sealed read has each event that was acknowledged before, and if a refused append leaves no hole. */
+    boolean isFinalWhenRead() {
+        return arrivesInOrder() || this == SPREAD;
+    }
 }

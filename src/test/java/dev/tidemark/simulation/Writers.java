@@ -1,10 +1,9 @@
 package dev.tidemark.simulation;
 
+import com.google.errorprone.annotations.CanIgnoreReturnValue;
 import dev.tidemark.event.ContentType;
 import dev.tidemark.event.Event;
 import dev.tidemark.event.NewEvent;
-import dev.tidemark.ingest.ReadyEvents;
-import com.google.errorprone.annotations.CanIgnoreReturnValue;
 import dev.tidemark.event.id.EventId;
 import dev.tidemark.event.id.Position;
 import dev.tidemark.event.id.Problem;
@@ -17,6 +16,7 @@ import dev.tidemark.ingest.LifeOptions;
 import dev.tidemark.ingest.ManyRequest;
 import dev.tidemark.ingest.PartOutcome;
 import dev.tidemark.ingest.ProducerHeaders;
+import dev.tidemark.ingest.ReadyEvents;
 import dev.tidemark.simulation.machine.World;
 import io.vertx.core.Future;
 import io.vertx.core.buffer.Buffer;
@@ -44,9 +44,8 @@ final class Writers {
         ProducerHeaders producer = ProducerHeaders.NONE;
         String eventTime;
         String finish;
-/** Negative if the producer or the connection chooses. */
-int member = -1;
-
+        /** Negative if the producer or the connection chooses. */
+        int member = -1;
 
         long sentMs;
         long losses;
@@ -84,7 +83,10 @@ int member = -1;
         settings.put("tail_capacity", world.oneOf(List.of(1, 4, 1_000)));
         long sentMs = site.owner.machine.clock().wallMs();
         model.creating(kind);
-        return site.send(kind.stream, "create " + kind, backend -> backend.ingest().put(kind.stream, settings))
+        return site.send(
+                        kind.stream,
+                        "create " + kind,
+                        backend -> backend.ingest().put(kind.stream, settings))
                 .onSuccess(put -> {
                     world.trace("< created " + put.stream().id());
                     if (put.created() && model.of(put.stream().id().generation()) == null) {
@@ -100,7 +102,10 @@ int member = -1;
         if (stream.kind == StreamKind.EXPIRING || stream.mayBeGone) {
             model.creating(stream.kind);
         }
-        return site.send(stream.kind.stream, "change " + stream.id, backend -> backend.ingest().put(stream.kind.stream, settings))
+        return site.send(
+                        stream.kind.stream,
+                        "change " + stream.id,
+                        backend -> backend.ingest().put(stream.kind.stream, settings))
                 .onSuccess(put -> {
                     world.trace("< changed " + put.stream().id());
                     if (put.stream().id().equals(stream.id)) {
@@ -112,7 +117,10 @@ int member = -1;
 
     Future<?> delete(History stream) {
         stream.mayBeGone = true;
-        return site.send(stream.kind.stream, "delete " + stream.id, backend -> backend.ingest().delete(stream.kind.stream))
+        return site.send(
+                        stream.kind.stream,
+                        "delete " + stream.id,
+                        backend -> backend.ingest().delete(stream.kind.stream))
                 .onSuccess(deleted -> {
                     world.trace("< deleted " + stream.id);
                     model.deleted(stream);
@@ -120,7 +128,10 @@ int member = -1;
     }
 
     Future<?> fold(History stream) {
-        return site.send(stream.kind.stream, "fold " + stream.id, backend -> backend.folds().foldNow(stream.kind.stream))
+        return site.send(
+                        stream.kind.stream,
+                        "fold " + stream.id,
+                        backend -> backend.folds().foldNow(stream.kind.stream))
                 .onSuccess(watermark -> {
                     world.trace("< folded " + stream.id + " to " + watermark);
                     if (!stream.isGone) {
@@ -164,21 +175,41 @@ int member = -1;
     }
 
     /** Appends events to one member of a spread stream, or to member 0 of another. Gives the id of the last. */
-Future<Position> appendTo(History stream, int member, int events) { Request request = newRequest(stream, events); request.member = member; request.finish = null; return send(request).map(stored -> request.events.get(events - 1).id); }
+    Future<Position> appendTo(History stream, int member, int events) {
+        Request request = newRequest(stream, events);
+        request.member = member;
+        request.finish = null;
+        return send(request).map(stored -> request.events.get(events - 1).id);
+    }
 
-/** Appends an event through any node, as the port for Redis clients does. */
-Future<?> store(History stream, Owner.OfNode via, boolean withKey) {
- Request request = newRequest(stream, 1);
- request.producer = withKey ? new ProducerHeaders(null, null, null, "k" + numbers) : ProducerHeaders.NONE;
- attempt(request);
- History.Sent event = request.events.get(0);
- ReadyEvents ready = new ReadyEvents(stream.kind.stream, AppendRequest.WHOLE, List.of(new NewEvent(event.payload, ContentType.JSON, Event.NO_TIME, null)), "client#" + numbers, false, request.producer.key());
- return site.sendVia(via, "store " + event.number + " in " + stream.id, backend -> via.parts.writes().store(ready))
-   .onSuccess(ids -> { world.count("stores"); event.attemptsUnderWay = 0; if (!stream.isGone) { stream.place(event, ids.get(0)); } })
-   .onFailure(failure -> refused(request, (Problem) failure));
-}
+    /** Appends an event through any node, as the port for Redis clients does. */
+    Future<?> store(History stream, Owner.OfNode via, boolean withKey) {
+        Request request = newRequest(stream, 1);
+        request.producer = withKey ? new ProducerHeaders(null, null, null, "k" + numbers) : ProducerHeaders.NONE;
+        attempt(request);
+        History.Sent event = request.events.get(0);
+        ReadyEvents ready = new ReadyEvents(
+                stream.kind.stream,
+                AppendRequest.WHOLE,
+                List.of(new NewEvent(event.payload, ContentType.JSON, Event.NO_TIME, null)),
+                "client#" + numbers,
+                false,
+                request.producer.key());
+        return site.sendVia(
+                        via,
+                        "store " + event.number + " in " + stream.id,
+                        backend -> via.parts.writes().store(ready))
+                .onSuccess(ids -> {
+                    world.count("stores");
+                    event.attemptsUnderWay = 0;
+                    if (!stream.isGone) {
+                        stream.place(event, ids.get(0));
+                    }
+                })
+                .onFailure(failure -> refused(request, (Problem) failure));
+    }
 
-/** Repeats an earlier request with an idempotency key, which may be archived and trimmed by now. */
+    /** Repeats an earlier request with an idempotency key, which may be archived and trimmed by now. */
     void repeat(History stream) {
         withKeys.stream()
                 .filter(request -> isRemembered(request, stream))
@@ -303,7 +334,8 @@ Future<?> store(History stream, Owner.OfNode via, boolean withKey) {
             String payload = "{\"n\":" + number + ",\"third\":" + (number % 3 == 0) + ",\"key\":"
                     + History.keyOf(number) + ",\"é\":\"" + padding + "\"}";
             History.Sent event = new History.Sent(number, payload.getBytes(StandardCharsets.UTF_8), request.events);
-            event.above = stream.sealed; request.events.add(event);
+            event.above = stream.sealed;
+            request.events.add(event);
             model.sent(stream.kind).put(number, event);
         }
         if (stream.kind.hasWindow() && world.oneIn(2)) {
@@ -318,8 +350,10 @@ Future<?> store(History stream, Owner.OfNode via, boolean withKey) {
         attempt(request);
         Buffer body = Buffer.buffer();
         request.events.forEach(event -> body.appendBytes(event.payload).appendString("\n"));
-        StreamKind kind = request.stream.kind; String connection = "client#" + world.random.nextInt(9);
-int member = request.member >= 0 ? request.member : request.producer.memberAmong(kind.members(), connection); AppendRequest append = new AppendRequest(
+        StreamKind kind = request.stream.kind;
+        String connection = "client#" + world.random.nextInt(9);
+        int member = request.member >= 0 ? request.member : request.producer.memberAmong(kind.members(), connection);
+        AppendRequest append = new AppendRequest(
                 request.stream.kind.stream,
                 "application/x-ndjson",
                 null,
@@ -328,7 +362,8 @@ int member = request.member >= 0 ? request.member : request.producer.memberAmong
                 bodies.share(() -> {}),
                 true,
                 request.producer,
-                null, connection,
+                null,
+                connection,
                 mayAwaitArchive && !request.stream.kind.hasWindow() && world.oneIn(8),
                 false,
                 BodyOptions.NONE,
@@ -337,7 +372,12 @@ int member = request.member >= 0 ? request.member : request.producer.memberAmong
         String what = "append " + request.events.get(0).number + " to " + request.stream.id
                 + (append.archived() ? ", archived" : "")
                 + (request.producer.equals(ProducerHeaders.NONE) ? "" : ", once");
-        return site.send(site.shardOf(kind.stream, member), what, backend -> (kind.members() > 1 ? backend.of(kind.stream, member) : backend).ingest().append(append))
+        return site.send(
+                        site.shardOf(kind.stream, member),
+                        what,
+                        backend -> (kind.members() > 1 ? backend.of(kind.stream, member) : backend)
+                                .ingest()
+                                .append(append))
                 .onComplete(done -> request.events.forEach(event -> event.attemptsUnderWay--))
                 .onSuccess(result -> acknowledged(request, result))
                 .onFailure(failure -> {
@@ -365,7 +405,9 @@ int member = request.member >= 0 ? request.member : request.producer.memberAmong
         if (result.finished()) {
             stream.finish = ids.get(ids.size() - 1);
         }
-        if (result.ack().equals("archived") && stream.kind.members() > 1) { request.events.forEach(event -> event.isCopied = true); } else if (result.ack().equals("archived")) {
+        if (result.ack().equals("archived") && stream.kind.members() > 1) {
+            request.events.forEach(event -> event.isCopied = true);
+        } else if (result.ack().equals("archived")) {
             model.archived(stream, Collections.max(ids));
         }
     }

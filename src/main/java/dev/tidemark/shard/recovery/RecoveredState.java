@@ -37,7 +37,7 @@ public record RecoveredState(
         }
         Reservation left = last == null ? Reservation.running(0, null) : last;
         boolean restored = evidence.reserved().isRestored();
-        
+
         // A Redis that has been running since then has lost nothing, unless the old reservation came from there.
         boolean redisMayHaveLost = left.doubts(evidence.redis().runId())
                 || (outdated && restored)
@@ -45,8 +45,11 @@ public record RecoveredState(
         String reason = outdated ? "the archive is newer than the rest of the data directory" : doubt(left, evidence);
         String doubt = redisMayHaveLost ? reason : "";
         // A Redis that has lost events may have lost their reservation too.
-long startMs = outdated || (restored && !doubt.isEmpty()) ? IdReservation.above(Math.max(left.highMs(), evidence.archived().ms()), evidence.nowMs()) : left.highMs();
-long lostBelowMs = doubt.isEmpty() ? left.lostBelowMs() : Math.max(left.lostBelowMs(), startMs);
+        long startMs = outdated || (restored && !doubt.isEmpty())
+                ? IdReservation.above(
+                        Math.max(left.highMs(), evidence.archived().ms()), evidence.nowMs())
+                : left.highMs();
+        long lostBelowMs = doubt.isEmpty() ? left.lostBelowMs() : Math.max(left.lostBelowMs(), startMs);
         boolean keepsMark = doubt.isEmpty() && (left.lossMark() != 0 || lostBelowMs == 0);
         return new RecoveredState(
                 startMs,

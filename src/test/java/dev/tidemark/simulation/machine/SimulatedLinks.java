@@ -33,9 +33,9 @@ public final class SimulatedLinks {
     private final Set<SimulatedMachine> isolated = new HashSet<>();
 
     /** The last time at which a connection broke. */
-public long brokenMs;
+    public long brokenMs;
 
-SimulatedLinks(World world) {
+    SimulatedLinks(World world) {
         this.world = world;
     }
 
@@ -154,7 +154,8 @@ SimulatedLinks(World world) {
         @Override
         public void cut() {
             if (ended.tryComplete()) {
-                brokenMs = world.time.elapsedMs(); ends.remove(this);
+                brokenMs = world.time.elapsedMs();
+                ends.remove(this);
                 world.time.overNetwork(other::cut);
             }
         }

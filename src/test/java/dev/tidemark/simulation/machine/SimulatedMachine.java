@@ -58,7 +58,7 @@ public final class SimulatedMachine implements Machine, Network {
 
     public boolean isDiskFull;
 
-/** Time by which the clock is ahead of the world's. */
+    /** Time by which the clock is ahead of the world's. */
     public long skewMs;
 
     private long writesLeft = Long.MAX_VALUE;
