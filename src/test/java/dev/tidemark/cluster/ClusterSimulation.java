@@ -19,7 +19,7 @@ import java.util.function.Consumer;
  * that has ended, each shard is served, the spread is even, and all events reach the tier.
  *
  * <p>The nodes are real, and so are the claims, recovery and hand-over of each {@link SimulatedServer}.
- * {@link TakeOverOrdersTest} spells out some rare orders of their steps. {@link SpreadSimulation} puts spread streams on this cluster.
+ * {@link TakeOverOrdersTest} spells out some rare orders of their steps. These runs are many times faster than those of whole nodes.
  */
 final class ClusterSimulation implements Simulation {
     private static final int TICK_MS = 10;
@@ -43,10 +43,7 @@ final class ClusterSimulation implements Simulation {
     private int made;
     int tickMs = TICK_MS;
 
-    /** Hears of each new node, and of each tick. */
-    Consumer<SimulatedNode> onNode = node -> {};
-
-    Runnable onTick = () -> {};
+    
 
     ClusterSimulation(long seed, Mutant mutant) {
         this(seed, mutant, 12);
@@ -77,7 +74,7 @@ final class ClusterSimulation implements Simulation {
         String id = "n" + made;
         trace("new node " + id);
         nodes.add(new SimulatedNode(id, redis, random, clock, this::refuses, shards, this::trace, this::started));
-        onNode.accept(nodes.get(nodes.size() - 1));
+        
     }
 
     private Future<Boolean> refuses(String url) {
@@ -190,7 +187,7 @@ final class ClusterSimulation implements Simulation {
             List.copyOf(nodes).forEach(SimulatedNode::run);
             traffic.tick(nodes);
             redis.checkConnections();
-            onTick.run();
+            
         }
         for (SimulatedNode node : living()) {
             int shard = random.nextInt(shards);

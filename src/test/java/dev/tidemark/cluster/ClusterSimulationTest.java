@@ -19,37 +19,6 @@ class ClusterSimulationTest {
         Simulation.assertNoSeedFails(100, seed -> new ClusterSimulation(seed, Mutant.NONE));
     }
 
-    @Test
-    void spreadStreamsKeepTheirOrderAndTheirMembersThroughAllFaults() {
-        Simulation.assertNoSeedFails(100, seed -> new SpreadSimulation(seed, SpreadMutant.NONE));
-    }
-
-    @Test
-    void aSearchInASpreadStreamGivesEachMatchOnce() {
-        Simulation.assertNoSeedFails(50, seed -> {
-            SpreadSimulation simulation = new SpreadSimulation(seed, SpreadMutant.NONE);
-            simulation.searches = true;
-            return simulation;
-        });
-    }
-
-    @ParameterizedTest
-    @EnumSource(mode = EnumSource.Mode.EXCLUDE, names = "NONE")
-    @Slow
-    void aBugInSpreadStreamsIsFound(SpreadMutant mutant) {
-        Simulation.assertFoundSoon(
-                mutant.toString(),
-                mutant.symptom,
-                seed -> mutant == SpreadMutant.HANDS_OVER_WITHOUT_FRONTIERS
-                        ? new HandOverScene(seed, mutant)
-                        : new SpreadSimulation(seed, mutant));
-    }
-
-    @Test
-    void aMemberThatIsHandedOverStaysAboveSealedPositionsAlsoIfItCanAskNobody() {
-        Simulation.assertNoSeedFails(10, seed -> new HandOverScene(seed, SpreadMutant.NONE));
-    }
-
     /** In this seed a node reconnects late, and finds a shard with a node that it has never seen. */
     @Test
     void aNodeThatHasJustJoinedIsNotTakenForASilentOwner() {
@@ -73,7 +42,7 @@ class ClusterSimulationTest {
     @Test
     void aSeedRepeatsTheSameRun() {
         Simulation.assertRepeatable(3, seed -> new ClusterSimulation(seed, Mutant.NONE));
-        Simulation.assertRepeatable(3, seed -> new SpreadSimulation(seed, SpreadMutant.NONE));
+        
     }
 
     @ParameterizedTest

@@ -71,19 +71,6 @@ final class SimulatedNode implements ShardHost {
 
     record Served(int shard, long epoch, boolean doubted) {}
 
-    /** More work for the servers of this node. */
-    Guests guests = new Guests() {};
-
-    /** Streams that the servers have besides their own. */
-    interface Guests {
-        default void started(int shard, SimulatedServer server) {}
-
-        /** Completes when the shard may go on with its stop. */
-        default Future<Void> leave(int shard, boolean inOrder) {
-            return Future.succeededFuture();
-        }
-    }
-
     /** Hears of each start. */
     interface Starts {
         void started(String node, int shard, long epoch);
@@ -234,7 +221,7 @@ final class SimulatedNode implements ShardHost {
                     started.fail("failed");
                 } else {
                     served.add(new Served(shard, epoch, doubted));
-                    guests.started(shard, server);
+                    
                     started.complete();
                 }
             });
@@ -258,8 +245,7 @@ final class SimulatedNode implements ShardHost {
         SimulatedServer server = servers.get(shard);
         trace.accept(id + " stops shard " + shard + (inOrder ? " in order" : ""));
         HandOver handOver = SimulatedHandOver.of(server);
-        return guests.leave(shard, inOrder)
-                .compose(left -> server.machine.pause(1 + random.nextInt(inOrder ? 300 : stopMs)))
+        return server.machine.pause(1 + random.nextInt(inOrder ? 300 : stopMs))
                 .compose(passed -> handOver.leave(inOrder))
                 .andThen(left -> {
                     server.close();
