@@ -157,7 +157,7 @@ final class FoldVerticle extends VerticleBase {
     <T> Future<T> exclusively(StreamId stream, Callable<T> work) {
         return onFold(promise -> {
             StreamFold fold = folds.get(stream);
-            if (fold != null && fold.running) {
+            if (fold != null && fold.running && !fold.isOpening) {
                 fold.afterwards.add(() -> complete(promise, work));
                 fold.hurry();
             } else {
@@ -294,7 +294,13 @@ final class FoldVerticle extends VerticleBase {
         } else if (fold.stream.isDeleted()) {
             run = Future.failedFuture(Problem.noStream(fold.stream.name()));
         } else {
-            run = fold.stream.open().compose(opened -> cycle.run(fold));
+            fold.isOpening = true;
+            run = fold.stream
+                    .open()
+                    .andThen(ended -> fold.isOpening = false)
+                    .compose(opened -> fold.stream.isDeleted()
+                            ? Future.failedFuture(Problem.noStream(fold.stream.name()))
+                            : cycle.run(fold));
         }
         run.onComplete(ended -> {
             if (fold.foldedEvents > folded) {

@@ -42,6 +42,9 @@ final class StreamFold {
 
     /** True while a cycle is under way. */
     boolean running;
+    /** True while the cycle only waits for its stream to open. The opening may need the lane, to store a loss. */
+    boolean isOpening;
+
     /** Tells the lane that the cycle under way only waits for Redis from now on. */
     Runnable leaveLane = () -> {};
 

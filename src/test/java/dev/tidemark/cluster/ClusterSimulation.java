@@ -11,7 +11,6 @@ import java.util.IntSummaryStatistics;
 import java.util.List;
 import java.util.Map;
 import java.util.Random;
-import java.util.function.Consumer;
 
 /**
  * A cluster whose nodes are killed, paused, cut off from Redis, added and sent away, while calls are lost, and starts fail or take long. Redis
@@ -43,8 +42,6 @@ final class ClusterSimulation implements Simulation {
     private int made;
     int tickMs = TICK_MS;
 
-    
-
     ClusterSimulation(long seed, Mutant mutant) {
         this(seed, mutant, 12);
     }
@@ -74,7 +71,6 @@ final class ClusterSimulation implements Simulation {
         String id = "n" + made;
         trace("new node " + id);
         nodes.add(new SimulatedNode(id, redis, random, clock, this::refuses, shards, this::trace, this::started));
-        
     }
 
     private Future<Boolean> refuses(String url) {
@@ -187,7 +183,6 @@ final class ClusterSimulation implements Simulation {
             List.copyOf(nodes).forEach(SimulatedNode::run);
             traffic.tick(nodes);
             redis.checkConnections();
-            
         }
         for (SimulatedNode node : living()) {
             int shard = random.nextInt(shards);

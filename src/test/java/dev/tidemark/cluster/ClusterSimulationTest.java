@@ -42,7 +42,6 @@ class ClusterSimulationTest {
     @Test
     void aSeedRepeatsTheSameRun() {
         Simulation.assertRepeatable(3, seed -> new ClusterSimulation(seed, Mutant.NONE));
-        
     }
 
     @ParameterizedTest

@@ -221,7 +221,7 @@ final class SimulatedNode implements ShardHost {
                     started.fail("failed");
                 } else {
                     served.add(new Served(shard, epoch, doubted));
-                    
+
                     started.complete();
                 }
             });
@@ -245,7 +245,8 @@ final class SimulatedNode implements ShardHost {
         SimulatedServer server = servers.get(shard);
         trace.accept(id + " stops shard " + shard + (inOrder ? " in order" : ""));
         HandOver handOver = SimulatedHandOver.of(server);
-        return server.machine.pause(1 + random.nextInt(inOrder ? 300 : stopMs))
+        return server.machine
+                .pause(1 + random.nextInt(inOrder ? 300 : stopMs))
                 .compose(passed -> handOver.leave(inOrder))
                 .andThen(left -> {
                     server.close();

@@ -208,7 +208,8 @@ final class Faults {
             world.time.stepClock(-3 * ms);
         } else {
             world.note("the clock jumps ahead");
-            world.time.stepClock(dice.oneIn(3) ? 2 * HOUR_MS : ms);
+            // Running nodes doubt a long jump, and new ones don't. Their clocks would bound no loss.
+            world.time.stepClock(dice.oneIn(3) && plan.processes() == 1 ? 2 * HOUR_MS : ms);
         }
     }
 

@@ -166,7 +166,8 @@ class NodeFaultsTest {
 
     @Test
     void aNewFormatIsMarkedInTheFolderOfEachShard() throws Exception {
-        NodeScene.play("archive.blocks=false", scene -> { scene.create(StreamKind.SPREAD_WINDOWED);
+        NodeScene.play("archive.blocks=false", scene -> {
+            scene.create(StreamKind.SPREAD_WINDOWED);
             scene.world()
                     .folders
                     .forEach((folder, objects) ->

@@ -260,7 +260,12 @@ final class ShardSimulation {
     /** An interim owner needs no tier for groups and appends. */
     private void checkInterim() {
         if (site.isInterim() && faults.isRedisWell() && !model.hasLostData()) {
-            streams().forEach(consumers::list);
+            streams().stream()
+                    .filter(stream -> stream.kind.members() == 1
+                            && site.shard(site.shardOf(stream.kind.stream, 0))
+                                    .interim()
+                                    .isPresent())
+                    .forEach(consumers::list);
             streams().forEach(writers::repeat);
             streams().forEach(this::appendStale);
             burst();

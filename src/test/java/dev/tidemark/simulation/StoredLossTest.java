@@ -9,6 +9,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.tidemark.event.id.Gap;
 import dev.tidemark.event.id.StripeId;
+import io.vertx.core.Future;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
@@ -106,6 +107,20 @@ class StoredLossTest {
             assertEquals(first, scene.gaps(stream.kind));
             assertEquals(3, scene.kept(stream).passedOver(0));
             scene.checkWhole(stream);
+        });
+    }
+
+    @Test
+    void aFoldThatOpensAStreamLetsItStoreItsLoss() throws Exception {
+        ShardScene.play(Plan.Kind.CLUSTER, ShardScene.FOLDERS, scene -> {
+            History stream = scene.create(StreamKind.QUIET);
+            scene.loseRedisWithTheOwner();
+            Future<?> folded =
+                    scene.site.owner.begin(() -> scene.figures().folds().fold(scene.kept(stream)));
+            scene.runUntil(
+                    "the stream opens", () -> scene.kept(stream).snapshot().isOpen());
+            assertFalse(scene.kept(stream).hasUnstoredLoss());
+            scene.await(folded);
         });
     }
 
