@@ -116,7 +116,7 @@ class StoredLossTest {
             History stream = scene.create(StreamKind.QUIET);
             scene.loseRedisWithTheOwner();
             Future<?> folded =
-                    scene.site.owner.begin(() -> scene.figures().folds().fold(scene.kept(stream)));
+                    scene.site.owner.begin(() -> scene.figures().fold().fold(scene.kept(stream)));
             scene.runUntil(
                     "the stream opens", () -> scene.kept(stream).snapshot().isOpen());
             assertFalse(scene.kept(stream).hasUnstoredLoss());

@@ -49,7 +49,7 @@ record SimulatedStore(World world, SimulatedMachine machine, NavigableMap<String
         change.run();
         world.onWrite.accept(request);
         // The ids of data directories aren't drawn from the seed.
-        world.trace("  tier " + request.replaceAll("[0-9a-f]{32}|[0-9a-f-]{36}", "ID"));
+        world.trace("  tier " + request.replaceAll("[0-9a-f]{32}|\\w{8}(-\\w{4}){4}\\w{8}", "ID"));
         reach();
     }
 
