@@ -330,7 +330,9 @@ public final class Node implements ShardMap {
         } else {
             startGiven();
             renewSpent();
-            if (!standsBack()) {
+            if (standsBack()) {
+                raiseForgotten();
+            } else {
                 takeOwnerless();
             }
         }
@@ -410,6 +412,22 @@ public final class Node implements ShardMap {
             if ((ours || (!late && owners.ownerlessForMs(shard) >= TURN_MS)) && !hosted.has(shard)) {
                 late |= !ours;
                 assign(shard, id);
+            }
+        }
+    }
+
+    /**
+     * Gives the next epoch to nodes that serve a shard under a lower one than we know, because Redis has lost the table. This node takes no
+     * shard, so it would wait for an owner for ever.
+     */
+    private void raiseForgotten() {
+        for (int shard : owners.ownerless()) {
+            if (owners.ownerlessForMs(shard) >= TURN_MS) {
+                members.present().forEach((node, line) -> {
+                    if (line.serving().containsKey(shard) && members.isLiving(node)) {
+                        assign(shard, node);
+                    }
+                });
             }
         }
     }

@@ -4,6 +4,7 @@ import static dev.tidemark.simulation.StreamKind.PLAIN;
 import static dev.tidemark.simulation.StreamKind.SPREAD;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertNotNull;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.tidemark.event.id.Gap;
@@ -100,6 +101,31 @@ class NodeFaultsTest {
             assertTrue(scene.operator().drain(drained, false));
             scene.site().run(5_000);
             assertEquals(1, drained.backend().spreading().served().size());
+        });
+    }
+
+    @Test
+    void aDrainedNodeFindsOwnersWhoseEpochsHaveBegunAnew() throws Exception {
+        NodeScene.play(scene -> {
+            History stream = scene.create(PLAIN);
+            Owner drained = scene.connectTo(PLAIN, 0);
+            assertTrue(scene.operator().drain(drained, true));
+            scene.site().run(5_000);
+            drained.machine.pause();
+            for (Owner other : List.copyOf(scene.site().processes)) {
+                if (other != drained) {
+                    scene.site().kill(other, false);
+                }
+            }
+            scene.shards().emptyRedis();
+            scene.site().start();
+            scene.site().run(3_000);
+            drained.machine.wake();
+            scene.site().run(10_000);
+            for (int shard = 0; shard < 3; shard++) {
+                assertNotNull(drained.backend().spreading().shards().url(shard));
+            }
+            scene.checkWhole(stream);
         });
     }
 

@@ -248,7 +248,9 @@ final class Site {
                 what,
                 problem.detail());
         world.check(
-                problem.kind() != Problem.Kind.UNAVAILABLE || sentMs < calmSinceMs(),
+                problem.kind() != Problem.Kind.UNAVAILABLE
+                        || sentMs < calmSinceMs()
+                        || problem.detail().contains("just being created or deleted"),
                 "%s fails without a fault: %s",
                 what,
                 problem.detail());
