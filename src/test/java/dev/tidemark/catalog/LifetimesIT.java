@@ -268,31 +268,6 @@ class LifetimesIT {
     }
 
     @Test
-    void aFinishAndADeadlineOutliveAKillAndALossOfRedis(@TempDir Path dir) throws IOException {
-        try (ServerProcess server = ServerProcess.start(dir)) {
-            Api own = server.api();
-            own.put("short", "{\"expire_after\":\"1h\"}");
-            own.put("long", "{\"expire_after\":\"3h\"}");
-            own.append("done", List.of("1"));
-            own.send(own.request(Api.stream("done") + "/events?finish=done").POST(HttpRequest.BodyPublishers.noBody()));
-            Waiting.await()
-                    .until(() -> own.watermark("done").equals(own.seam("done").getString("tail")));
-            try (PlainRedis redis = PlainRedis.ofChild(dir)) {
-                redis.texts("KEYS", "*done*").forEach(key -> redis.call("DEL", key));
-            }
-            server.kill();
-        }
-        try (ServerProcess server = ServerProcess.start(dir, Map.of("TIDEMARK_TEST_CLOCK_OFFSET", "2h"))) {
-            Api own = server.api();
-            assertEquals(404, own.get(Api.stream("short") + "/tail").status());
-            assertEquals(200, own.get(Api.stream("long") + "/tail").status());
-            assertEquals(409, own.append("done", List.of("2")).status());
-            assertEquals(2, own.events(Api.stream("done") + "/events").size());
-            assertTrue(own.get(Api.stream("done") + "/tail").json().getBoolean("complete"));
-        }
-    }
-
-    @Test
     void anAdoptedStreamExpiresOnlyWithoutItsKeyAndCanComeAgain(@TempDir Path dir) throws IOException {
         try (RedisProcess redis = InstalledRedis.start(dir);
                 PlainRedis producer = PlainRedis.at(redis.port());

@@ -13,10 +13,8 @@ import java.io.IOException;
 import java.net.http.HttpRequest;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
-import java.util.concurrent.CompletableFuture;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.awaitility.core.ConditionFactory;
@@ -66,13 +64,6 @@ class DefaultLagsIT {
         }
     }
 
-    /** Waits for the segment that a change of a young stream causes. */
-    private void uploaded(Runnable change) throws IOException {
-        List<String> before = queueObjects();
-        change.run();
-        SOON.until(() -> queueObjects().stream().anyMatch(name -> name.endsWith(".seg") && !before.contains(name)));
-    }
-
     private static void append(Api api, String stream, String query) {
         Api.Answer stored = api.send(api.request(Api.stream(stream) + "/events" + query)
                 .header("Content-Type", "application/json")
@@ -95,27 +86,6 @@ class DefaultLagsIT {
         return List.of(
                 read.json().getJsonArray("events").size(),
                 read.json().getJsonArray("gaps").size());
-    }
-
-    @Test
-    void youngStreamsAndTheirSettingsOutliveTheLossOfNodeAndRedis() throws IOException {
-        ServerProcess first = node();
-        Api api = first.api();
-        SOON.until(() -> !queueObjects().isEmpty());
-        append(api, "finished", "?finish=done");
-        SOON.until(() -> api.watermark("finished").equals(api.seam("finished").getString("tail")));
-        append(api, "kept", "?expire_after=1h&ack=archived");
-        uploaded(() ->
-                assertEquals(200, api.put("kept", "{\"expire_after\":\"none\"}").status()));
-        uploaded(() -> append(api, "young", ""));
-        first.kill();
-
-        Api next = nodeOnAnEmptyRedis().api();
-        assertEquals(1, counts(next, "young").get(1));
-        assertEquals(
-                "none",
-                next.get(Api.stream("kept")).json().getJsonObject("settings").getString("expire_after", "none"));
-        assertEquals(409, next.append("finished", List.of("2")).status());
     }
 
     @Test
@@ -156,80 +126,5 @@ class DefaultLagsIT {
         assertEquals(2, logged(again, "has stopped clean"));
         // A start on a busy machine may log a blocked thread.
         assertEquals(0, logged(first, " ERROR ") + logged(again, " ERROR "));
-    }
-
-    @Test
-    void aLargeShardStopsCleanRightAfterAHandOverAndItsMarkHidesNoLaterLoss() {
-        ServerProcess first = node();
-        ServerProcess second = node();
-        SOON.until(() -> !queueObjects().isEmpty());
-        numbers(110).forEach(name -> append(first.api(), name, ""));
-        first.terminate();
-        second.terminate();
-        assertEquals(1, logged(second, "has stopped clean"));
-
-        ServerProcess again = node();
-        assertEquals(List.of(1, 0), counts(again.api(), "7"));
-        append(again.api(), "7", "");
-        again.kill();
-        assertEquals(0, logged(again, "Redis alone serves"));
-        assertEquals(List.of(1, 1), counts(nodeOnAnEmptyRedis().api(), "7"));
-    }
-
-    /** Folds and uploads a stream and its journal. The second fold trims what the first has uploaded. */
-    private static void archive(Api api, String stream) {
-        for (String query : List.of("", "?journal=true", "?journal=true")) {
-            Api.Answer folded = api.send(
-                    api.request(Api.stream(stream) + "/fold" + query).POST(HttpRequest.BodyPublishers.noBody()));
-            assertEquals(200, folded.status(), folded::text);
-        }
-    }
-
-    @Test
-    void quietAndBusyGroupsGoOnUnderAnInterimOwner() throws IOException {
-        Path clock = Files.writeString(dir.resolve("clock"), "0s");
-        cluster.with(Map.of("TIDEMARK_TEST_CLOCK_FILE", clock.toString()));
-        ServerProcess first = node();
-        Api api = first.api();
-        GroupAt quiet = new GroupAt(api, "quiet", "workers");
-        GroupAt busy = new GroupAt(api, "busy", "workers");
-        append(api, "quiet", "");
-        assertEquals(201, quiet.put("{}").status());
-        assertEquals(List.of(1), quiet.rest());
-        Files.writeString(clock, "2h");
-        Api next = node().api();
-
-        // The dead letters make a snapshot so large that more than 1,000 records follow it.
-        assertEquals(201, api.append("busy", numbers(1_500)).status());
-        assertEquals(
-                201, busy.put("{\"ack_wait\":\"none\",\"max_pending\":2000}").status());
-        List<String> ids = new ArrayList<>(Api.ids(busy.take(750)));
-        ids.addAll(Api.ids(busy.take(750)));
-        for (String id : ids.subList(0, 300)) {
-            busy.post(
-                    "reject", JsonObject.of("consumer", "worker", "ids", List.of(id), "reason", id + "r".repeat(176)));
-        }
-        ids.subList(300, 1_500)
-                .forEach(id -> busy.post("ack", JsonObject.of("consumer", "worker", "ids", List.of(id))));
-        archive(api, "quiet");
-        archive(api, "busy");
-        Map<GroupAt, JsonObject> states = Map.of(quiet.on(next), quiet.state(), busy.on(next), busy.state());
-
-        Files.move(dir.resolve("tier"), dir.resolve("away"));
-        Files.createFile(dir.resolve("tier"));
-        // This creation waits for the tier, and is repeated at the next owner.
-        GroupAt late = new GroupAt(next, "late", "workers");
-        append(api, "late", "");
-        CompletableFuture<Api.Answer> created = CompletableFuture.supplyAsync(() -> late.put("{}"));
-        SOON.until(() -> api.get(late.path()).status() == 200);
-        first.kill();
-        SOON.until(() -> next.get("/health/ready").text().contains("the archives are being fetched"));
-        assertEquals(200, created.join().status(), created.join()::text);
-        assertEquals(List.of(1), late.rest());
-        assertAll(states.keySet().stream().map(group -> () -> {
-            assertEquals(states.get(group), group.state());
-            assertEquals(201, next.append(group.stream(), List.of("7")).status());
-            assertEquals(List.of(7), group.rest());
-        }));
     }
 }

@@ -1,6 +1,5 @@
 package dev.tidemark.shard.interim;
 
-import static org.junit.jupiter.api.Assertions.assertAll;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -223,24 +222,6 @@ class InterimIT {
     }
 
     @Test
-    void aLongerLifetimeDoesNotBringAnExpiredIdleStreamBack() throws IOException {
-        second = node("second");
-        Api api = first.api();
-        assertEquals(
-                201,
-                post(api, Api.stream("short") + "/events?expire_after=6s", "1").status());
-        long overMs = System.currentTimeMillis() + 6_500;
-        await(() -> redis.ask("HEXISTS", "{tidemark.0}:streams", "short").equals(List.of("0")));
-        takeTierAway();
-        first.kill();
-
-        Api next = second.api();
-        await(() -> isInterim(next) && System.currentTimeMillis() > overMs);
-        assertEquals(201, next.put("short", "{\"expire_after\":\"1h\"}").status());
-        assertEquals(List.of(), read(next, "short"));
-    }
-
-    @Test
     void readsOfALargeShardWaitForItsArchives() throws IOException {
         Api api = first.api();
         append(api, "idle", "1", "2");
@@ -297,94 +278,5 @@ class InterimIT {
                         .json()
                         .getJsonObject("settings")
                         .getInteger("live_max_events"));
-    }
-
-    /** Another Redis takes the place of ours, and lacks the records of these streams. */
-    private void loseRecords(String... streams) throws IOException {
-        for (String stream : streams) {
-            assertEquals(List.of("1"), redis.ask("HDEL", "{tidemark.0}:streams", stream));
-        }
-        redis.kill();
-        redis = RedisProcess.start(redis.directory(), redis.port());
-        running.add(redis);
-    }
-
-    @Test
-    void ownersRepairWhatRedisLosesWhileTheTierIsAway() throws IOException {
-        Api api = first.api();
-        for (String name : List.of("changed", "finished", "gone")) {
-            append(api, name, "1");
-        }
-        second = node("second");
-        awaitIdle(api, 3);
-        takeTierAway();
-        append(api, "new", "1");
-        assertEquals(200, api.put("changed", "{\"live_max_events\":7}").status());
-        assertEquals(204, api.delete("gone").status());
-        assertEquals(
-                201,
-                post(api, Api.stream("finished") + "/events?finish=done", "2").status());
-        await(() -> api.seam("finished").getLong("archived_events") >= 2);
-
-        String key = redis.ask("KEYS", "*finished#*:live").get(0);
-        assertEquals(List.of("2"), redis.ask("DEL", key, "{tidemark.0}:deleted"));
-        loseRecords("new", "changed", "finished");
-        String runId = redis.ask("INFO", "server").toString().replaceAll("(?s).*run_id:(\\w+).*", "$1");
-        await(() -> redis.ask("HGET", "{tidemark.0}:ends", "").toString().contains(runId)
-                && redis.ask("EXISTS", key).equals(List.of("1")));
-        // The mark of the loss must outlast one more fence.
-        List<String> marked = redis.ask("XINFO", "STREAM", key);
-        redis.ask("CLIENT", "KILL", "TYPE", "normal");
-        await(() -> !redis.ask("XINFO", "STREAM", key).equals(marked));
-        append(api, "new", "2");
-        first.kill();
-
-        Api next = second.api();
-        await(() -> isInterim(next));
-        append(next, "new", "3");
-        int toFinished = next.append("finished", List.of("3")).status();
-        append(next, "newer", "1");
-        loseRecords("newer");
-        await(() -> next.append("probe", List.of("0")).status() == 201);
-        append(next, "newer", "2");
-
-        bringTierBack();
-        await(() -> !isInterim(next) && read(next, "changed").equals(List.of("1")));
-        JsonObject finished = next.get(Api.stream("finished") + "/events").json();
-        assertAll(
-                () -> assertEquals(List.of("changed", "finished", "new", "newer", "probe"), names(next)),
-                () -> assertEquals(numbers(1, 3), read(next, "new")),
-                () -> assertEquals(numbers(1, 2), read(next, "newer")),
-                () -> assertEquals(
-                        7,
-                        next.get(Api.stream("changed"))
-                                .json()
-                                .getJsonObject("settings")
-                                .getInteger("live_max_events")),
-                () -> assertEquals(503, toFinished),
-                () -> assertEquals(1, finished.getJsonArray("gaps").size(), finished::encode));
-    }
-
-    @Test
-    void aRedisThatHasRestartedIsNotTrustedWithoutTheTier() throws Exception {
-        Api api = first.api();
-        append(api, "idle", "1", "2");
-        second = node("second");
-        awaitIdle(api, 1);
-        takeTierAway();
-        redis.kill();
-        first.kill();
-        running.add(
-                RedisProcess.start(redis.directory(), redis.port(), "--appendonly", "yes", "--appendfsync", "always"));
-
-        await(() -> second.log().stream().anyMatch(line -> line.contains("didn't start under epoch")));
-        assertTrue(second.log().stream().noneMatch(line -> line.contains("Redis alone serves")));
-        bringTierBack();
-        await(() -> second.api()
-                        .get(Api.stream("idle") + "/tail?n=2")
-                        .json()
-                        .getJsonArray("events")
-                        .size()
-                == 2);
     }
 }

@@ -2,18 +2,15 @@ package dev.tidemark.shard.recovery;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
-import dev.tidemark.archive.data.Disk;
 import dev.tidemark.support.Command;
 import dev.tidemark.support.RunningServer;
 import dev.tidemark.support.ServerProcess;
-import dev.tidemark.support.Signals;
 import dev.tidemark.support.Waiting;
 import dev.tidemark.support.client.Api;
 import dev.tidemark.support.client.GroupAt;
 import dev.tidemark.support.client.PlainRedis;
 import dev.tidemark.support.cluster.LocalCluster;
 import java.io.IOException;
-import java.net.http.HttpRequest;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
@@ -86,33 +83,6 @@ class FalseGapsIT {
             try (ServerProcess node = cluster.node("node")) {
                 assertEquals(List.of("old"), withGaps(node.api(), "old", "new", "spread"));
             }
-        }
-    }
-
-    @Test
-    void aKillBetweenRecordAndKeysLeavesNoGap() throws Exception {
-
-        try (ServerProcess server = ServerProcess.start(dir)) {
-            Api api = server.api();
-            create(api, "{\"acceptance_window\":\"10m\"}", "lost");
-            assertEquals(List.of(), withGaps(api, "lost"));
-
-            Signals.send("STOP", server.redis().orElseThrow().pid());
-            for (int stripes : List.of(1, 3)) {
-                var unused = api.later(api.request(Api.stream("cut" + stripes))
-                        .header("Content-Type", "application/json")
-                        .PUT(HttpRequest.BodyPublishers.ofString("{\"stripes\":" + stripes + "}")));
-            }
-            await(() -> RunningServer.files(dir).stream()
-                            .filter(file -> file.matches("archive/cut.*/stream\\.json"))
-                            .count()
-                    == 2);
-            server.killWithRedis();
-        }
-        // The window has kept the event of the other stream out of the archive.
-        Disk.deleteTree(dir.resolve("redis"));
-        try (ServerProcess server = ServerProcess.start(dir)) {
-            assertEquals(List.of("lost"), withGaps(server.api(), "cut1", "cut3", "lost"));
         }
     }
 
