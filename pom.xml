@@ -759,7 +759,7 @@
       <!-- All tests that a plain build leaves out: kills, clusters, browsers, and the long rest. -->
       <id>slow</id>
       <properties>
-        <test.jvms>5</test.jvms>
+        <test.jvms>4</test.jvms>
         <tidemark.fewJvms>false</tidemark.fewJvms>
         <test.unit.tags>slow &amp; !planted</test.unit.tags>
         <test.integration.tags>!smoke</test.integration.tags>

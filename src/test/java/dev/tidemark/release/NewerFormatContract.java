@@ -136,7 +136,7 @@ abstract class NewerFormatContract {
     void eachPlaceThatGetsANewerSettingIsMarked() throws Exception {
         Path tier = work.resolve("next-tier");
         Map<String, String> settings = Release.withTier(tier);
-        String nextJar = NextBuild.jar(work);
+        String nextJar = NextBuild.jar();
         Path backup = work.resolve("next-backup");
         try (ServerProcess next =
                 ServerProcess.launchJar(nextJar, work.resolve("next"), settings, "serve", "--port", "0")) {
@@ -187,7 +187,7 @@ abstract class NewerFormatContract {
             throws Exception {
         deadAfter = Patience.SHORT;
         Path tier = work.resolve("mixed");
-        String nextJar = NextBuild.jar(work);
+        String nextJar = NextBuild.jar();
         try (RedisProcess redis = RedisProcess.start();
                 ServerProcess old = node(jar(), "old", redis)) {
             STREAMS.forEach(stream -> old.api().append(stream, List.of("1")));

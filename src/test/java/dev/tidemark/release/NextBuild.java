@@ -28,10 +28,20 @@ final class NextBuild {
             }
             """;
 
+    private static String made;
+
     private NextBuild() {}
 
+    /** The same jar for all tests, so that they can reuse its JVMs. */
+    static synchronized String jar() throws IOException {
+        if (made == null) {
+            made = jar(Files.createTempDirectory(Path.of("target"), "next-build"));
+        }
+        return made;
+    }
+
     /** Makes a jar that has the one class, and takes all others from this build. */
-    static String jar(Path folder) throws IOException {
+    private static String jar(Path folder) throws IOException {
         Path source =
                 Files.writeString(folder.resolve("StoredFormat.java"), SOURCE.formatted(StoredFormat.newest() + 1));
         assertEquals(

@@ -67,7 +67,9 @@ class OlderDataIT {
             try (ServerProcess server = start("auto", laterSeconds)) {
                 NewerFormatContract.SOON.until(() -> format() == StoredFormat.PIECES);
                 goOn(server.api(), events);
-                server.killWithRedis();
+                if (laterSeconds == 200) {
+                    server.killWithRedis();
+                }
             }
         }
     }

@@ -80,7 +80,7 @@ public record Command(int exit, byte[] out, String err) {
         List<String> command = new ArrayList<>(List.of(ServerProcess.java()));
         command.addAll(SharedClasses.use());
         // The compiler and the collector that bin/tidemark gives to commands.
-        command.addAll(List.of(TestJvms.FIRST_COMPILER, TestJvms.LATE_COMPILING, "-XX:+UseSerialGC"));
+        command.addAll(List.of(TestJvms.FIRST_COMPILER, "-XX:CompileThresholdScaling=5", "-XX:+UseSerialGC"));
         if (Runtime.version().feature() >= 23) {
             // As in bin/tidemark: without this flag, Java warns on standard error.
             command.add("--sun-misc-unsafe-memory-access=allow");

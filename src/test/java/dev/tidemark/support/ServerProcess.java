@@ -117,12 +117,12 @@ public final class ServerProcess implements AutoCloseable {
         List<String> command = javaWithFlags(jar);
         command.add("-Xmx512m");
         if (before.isEmpty()
-                && jar.equals(jar())
+                && !jar.equals(System.getProperty("tidemark.release.jar"))
                 && !FreshJvms.Scope.isOpen()
                 && environment.keySet().stream().noneMatch(OF_THE_PROCESS.asMatchPredicate())) {
             // With G1, the first server would set the interval of collections for all later ones.
-            command.addAll(List.of("-XX:+UseSerialGC", "-Xms96m"));
-            return new ServerProcess(data, ReusedJvm.server(command, words, Patience.withDefault(environment)));
+            command.addAll(List.of("-XX:+UseSerialGC", "-Xms96m", "-XX:ReservedCodeCacheSize=128m"));
+            return new ServerProcess(data, ReusedJvm.server(command, jar, words, Patience.withDefault(environment)));
         }
         command.addAll(0, before);
         return inNewJvm(command, jar, data, environment, words);
@@ -138,7 +138,7 @@ public final class ServerProcess implements AutoCloseable {
     }
 
     private static List<String> javaWithFlags(String jar) {
-        List<String> command = new ArrayList<>(List.of(java(), TestJvms.FIRST_COMPILER, TestJvms.LATE_COMPILING));
+        List<String> command = new ArrayList<>(List.of(java(), TestJvms.FIRST_COMPILER));
         if (jar.equals(jar())) {
             command.addAll(SharedClasses.use());
             command.add(CHECK_LOOPS);

@@ -14,9 +14,6 @@ public final class TestJvms {
     /** A flag for JVMs that tests start: they end before the work of the second compiler pays. */
     public static final String FIRST_COMPILER = "-XX:TieredStopAtLevel=1";
 
-    /** Another one: most methods of a start run too rarely to be worth compiling. */
-    public static final String LATE_COMPILING = "-XX:CompileThresholdScaling=5";
-
     /** Flags that shorten the start of a node, except in long runs, whose pauses are figures. */
     public static final List<String> SHORT_WARM_UP =
             System.getProperty("tidemark.rounds") == null ? List.of("-Dtidemark.warmUps=2") : List.of();

@@ -29,7 +29,7 @@ import java.util.concurrent.TimeUnit;
  * and such a JVM has done both. The run has the process to itself, so its log, a pause and a kill are real.
  */
 public final class ReusedJvm extends Process {
-    /** JVMs without a run, by their flags. They end with the test's JVM, which closes their input. */
+    /** JVMs without a run, by their command. They end with the test's JVM, which closes their input. */
     private static final Map<List<String>, Deque<Process>> IDLE = new ConcurrentHashMap<>();
 
     private final Deque<Process> idle;
@@ -41,32 +41,37 @@ public final class ReusedJvm extends Process {
     /** Guarded by this. */
     private boolean killed;
 
-    private ReusedJvm(List<String> java, Runnable countStart) throws IOException {
-        idle = IDLE.computeIfAbsent(java, unused -> new ConcurrentLinkedDeque<>());
+    private ReusedJvm(List<String> command, Runnable countStart) throws IOException {
+        idle = IDLE.computeIfAbsent(command, unused -> new ConcurrentLinkedDeque<>());
         idle.removeIf(process -> !process.isAlive());
         Process used = idle.poll();
         if (used == null) {
             countStart.run();
         }
-        jvm = used == null ? newJvm(java) : used;
+        jvm = used == null
+                ? new ProcessBuilder(command).redirectErrorStream(true).start()
+                : used;
     }
 
     /** @param java the program and its flags */
-    public static Process server(List<String> java, List<String> words, Map<String, String> environment) {
-        return start(java, JsonObject.of("words", words, "environment", environment), TestDurations::countServerJvm);
+    public static Process server(List<String> java, String jar, List<String> words, Map<String, String> environment) {
+        return start(
+                repeating(java, jar),
+                JsonObject.of("words", words, "environment", environment),
+                TestDurations::countServerJvm);
     }
 
     /** A command without input, which prints to two files. */
     public static Process command(List<String> java, List<String> words, Path out, Path err) {
         return start(
-                java,
+                repeating(java, ServerProcess.jar()),
                 JsonObject.of("words", words, "environment", Map.of(), "out", out.toString(), "err", err.toString()),
                 () -> {});
     }
 
-    private static Process start(List<String> java, JsonObject request, Runnable countStart) {
+    private static Process start(List<String> command, JsonObject request, Runnable countStart) {
         try {
-            ReusedJvm run = new ReusedJvm(java, countStart);
+            ReusedJvm run = new ReusedJvm(command, countStart);
             run.send(request.encode());
             Thread reader = new Thread(run::passOutput, "jvm-output");
             reader.setDaemon(true);
@@ -77,7 +82,7 @@ public final class ReusedJvm extends Process {
         }
     }
 
-    private static Process newJvm(List<String> java) throws IOException {
+    private static List<String> repeating(List<String> java, String jar) {
         List<String> command = new ArrayList<>(java);
         command.addAll(List.of(Archive.JVM_FLAGS.split(" ")));
         command.addAll(List.of(
@@ -85,9 +90,9 @@ public final class ReusedJvm extends Process {
                 "--add-opens=java.base/java.lang=ALL-UNNAMED",
                 "--add-opens=java.base/java.util=ALL-UNNAMED",
                 "-cp",
-                ServerProcess.jar() + File.pathSeparator + Path.of("target", "test-classes"),
+                jar + File.pathSeparator + Path.of("target", "test-classes"),
                 RepeatedMain.class.getName()));
-        return new ProcessBuilder(command).redirectErrorStream(true).start();
+        return command;
     }
 
     private void send(String line) throws IOException {
