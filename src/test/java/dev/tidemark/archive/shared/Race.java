@@ -80,7 +80,7 @@ final class Race {
         long deadlineNs = Waiting.deadlineNs();
         while (heldAt != null && other.isAlive() && !otherWaits()) {
             assertTrue(System.nanoTime() < deadlineNs, "the second thread neither ends nor waits for the first");
-            LockSupport.parkNanos(20_000);
+            LockSupport.parkNanos(200_000);
         }
     }
 
