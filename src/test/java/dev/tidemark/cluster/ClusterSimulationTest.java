@@ -5,7 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.tidemark.cluster.SimulatedRedis.Mutant;
 import dev.tidemark.fold.Simulation;
-import dev.tidemark.support.build.Slow;
+import dev.tidemark.support.build.PlantedBug;
 import java.util.function.UnaryOperator;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.Test;
@@ -52,7 +52,7 @@ class ClusterSimulationTest {
                 "CLAIMS_WITHOUT_THE_EPOCH",
                 "APPENDS_WITHOUT_THE_REPLICA"
             })
-    @Slow
+    @PlantedBug
     void aBugIsFound(Mutant mutant) {
         Simulation.assertFound(mutant.toString(), seed -> new ClusterSimulation(seed, mutant));
     }
@@ -63,7 +63,7 @@ class ClusterSimulationTest {
         "TAKES_WITHOUT_THE_REPLICA, acknowledged events are lost",
         "RECONNECTS_WITHOUT_THE_EPOCH, writes of two owners are accepted"
     })
-    @Slow
+    @PlantedBug
     void aBugBreaksItsInvariant(Mutant mutant, String invariant) {
         assertTrue(LongStream.rangeClosed(1, Simulation.SEEDS_TO_FIND)
                 .anyMatch(seed -> failure(seed, mutant).startsWith(invariant)));
@@ -76,7 +76,7 @@ class ClusterSimulationTest {
         "RELEASES_WHILE_KEEPERS_RUN, ids may be given twice",
         "FLUSHES_WITHOUT_A_FOLD, a flush leaves events behind"
     })
-    @Slow
+    @PlantedBug
     void aBugInTheRealStartOrHandOverIsFoundSoon(Mutant mutant, String invariant) {
         Simulation.assertFoundSoon(mutant.toString(), invariant, seed -> new ClusterSimulation(seed, mutant));
     }

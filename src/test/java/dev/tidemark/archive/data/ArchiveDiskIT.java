@@ -8,6 +8,7 @@ import dev.tidemark.support.ServerProcess;
 import dev.tidemark.support.Waiting;
 import dev.tidemark.support.build.OnDisk;
 import dev.tidemark.support.client.Api;
+import dev.tidemark.support.jvm.FreshJvms;
 import io.vertx.core.json.JsonObject;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -29,6 +30,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** The archive's disk can't be written, or is full: nothing is trimmed, health says so, it heals by itself. */
 @Tag("failure-7")
+@FreshJvms // a reused JVM keeps a mapping until its next collection, and so the disk stays busy
 class ArchiveDiskIT {
     private static final String STREAM = "flights";
     private static final int KEEP = 50;

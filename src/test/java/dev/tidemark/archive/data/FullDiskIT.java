@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import dev.tidemark.support.ServerProcess;
 import dev.tidemark.support.Waiting;
 import dev.tidemark.support.client.Api;
+import dev.tidemark.support.jvm.FreshJvms;
 import io.vertx.core.json.JsonObject;
 import java.io.IOException;
 import java.net.http.HttpRequest;
@@ -26,6 +27,7 @@ import org.junit.jupiter.params.provider.MethodSource;
 
 /** Deletion, expiry and retention work on a full disk, and appends then resume by themselves. */
 @Tag("failure-7")
+@FreshJvms // a reused JVM keeps a mapping until its next collection, and so the disk stays busy
 class FullDiskIT {
     private static final int DISK_MIB = Integer.getInteger("tidemark.disk", 150);
     private static final int ROUNDS = Integer.getInteger("tidemark.rounds", 1);
