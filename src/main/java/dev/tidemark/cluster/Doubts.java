@@ -34,7 +34,12 @@ final class Doubts {
             } else if (owner.epoch() > 0
                     && !members.isNew(owner.node())
                     && members.wentBackWithin(owner.node(), MARKED_MS)) {
-                doubted.putIfAbsent(shard, owner.epoch());
+                // On an empty Redis a new node begins with epoch 1, so it never counts as the owner here.
+                if (members.newcomerServes(shard)) {
+                    doubted.remove(shard);
+                } else {
+                    doubted.putIfAbsent(shard, owner.epoch());
+                }
             }
         }
     }

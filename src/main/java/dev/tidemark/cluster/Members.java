@@ -56,6 +56,8 @@ final class Members {
         private final String text;
         private final NodeLine line;
         private final long sinceMs;
+        /** The time of the node's first line. */
+        private final long firstMs;
         /** True if an older line of the node was seen before. */
         private final boolean moves;
         /** True if Redis came back with this line, which is older than the one before. */
@@ -80,6 +82,7 @@ final class Members {
             this.text = text;
             this.line = line;
             sinceMs = watchedMs;
+            firstMs = before == null ? watchedMs : before.firstMs;
             moves = before != null;
             // An ordinary failover may cost one heartbeat, because heartbeats don't wait for a replica.
             old = before != null && NodeLine.beat(text) < NodeLine.beat(before.text) - 1;
@@ -196,6 +199,14 @@ final class Members {
     boolean wentBackWithin(String node, long ms) {
         Seen seen = nodes.get(node);
         return (seen == null ? watchedMs : seen.sinceMs) - wentBackMs < ms;
+    }
+
+    /** True if a node that has joined since the table lost lines serves a shard, under whichever epoch. */
+    boolean newcomerServes(int shard) {
+        return nodes.entrySet().stream()
+                .anyMatch(node -> node.getValue().firstMs >= wentBackMs
+                        && isLiving(node.getKey())
+                        && node.getValue().line.serving().containsKey(shard));
     }
 
     /** The last line of a node; null if there is none. */

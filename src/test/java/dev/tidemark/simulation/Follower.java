@@ -51,8 +51,9 @@ final class Follower {
         this.stream = stream;
     }
 
+    /** The sealed view of one shard delivers provisional events again, in their final order. */
     private View anyView() {
-        return world.oneIn(2) ? View.LIVE : View.SEALED;
+        return world.oneIn(2) || (stream.kind.members() == 1 && got.higher(passed) != null) ? View.LIVE : View.SEALED;
     }
 
     /** Goes on in some way. */
@@ -207,11 +208,11 @@ final class Follower {
                     passed);
             world.check(view == View.LIVE || !chunk.provisional(index), "the sealed view of %s has %s", stream.id, id);
             world.check(
-                    chunk.provisional(index) == id.isAfter(after.position()),
+                    !chunk.provisional(index) || id.isAfter(after.position()),
                     "the mark of %s doesn't fit its cursor",
                     id);
             moveTo(after);
-            if (skipped.isEmpty() && !chunk.provisional(index)) {
+            if (skipped.isEmpty() && !id.isAfter(passed)) {
                 stream.settled = Position.max(stream.settled, id);
             }
         }

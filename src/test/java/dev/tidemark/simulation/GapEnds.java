@@ -38,6 +38,22 @@ final class GapEnds {
         return ranges;
     }
 
+    /** Joins the parts of each known gap. The archive cuts a gap at events that have survived within it. */
+    private List<Gap> rejoined(List<Gap> ranges) {
+        List<Gap> joined = new ArrayList<>();
+        for (Gap range : ranges) {
+            Gap last = joined.isEmpty() ? null : joined.get(joined.size() - 1);
+            boolean isPart = last != null
+                    && last.member() == range.member()
+                    && known.stream()
+                            .anyMatch(gap -> gap.member() == last.member()
+                                    && gap.from().equals(last.from())
+                                    && !range.to().isAfter(gap.to()));
+            joined.add(isPart ? joined.remove(joined.size() - 1).and(range).of(range.member()) : range);
+        }
+        return joined;
+    }
+
     /**
      * Checks the gaps of a read of the whole stream.
      *
@@ -49,7 +65,7 @@ final class GapEnds {
         }
         List<Gap> now = ranges(gaps);
         if (lossesThen == lossesBefore && !known.isEmpty()) {
-            world.check(known.equals(now), "the gaps of %s have moved from %s to %s", stream, known, now);
+            world.check(known.equals(rejoined(now)), "the gaps of %s have moved from %s to %s", stream, known, now);
             world.count("gaps that were read again");
         }
         known = now;

@@ -120,11 +120,13 @@ class NodeFaultsTest {
             scene.shards().emptyRedis();
             scene.site().start();
             scene.site().run(3_000);
+            List<Gap> first = scene.shards().gaps(PLAIN);
             drained.machine.wake();
             scene.site().run(10_000);
             for (int shard = 0; shard < 3; shard++) {
                 assertNotNull(drained.backend().spreading().shards().url(shard));
             }
+            assertEquals(first, scene.shards().gaps(PLAIN));
             scene.checkWhole(stream);
         });
     }
