@@ -18,6 +18,7 @@ import dev.tidemark.read.SubscribeRequest.Slow;
 import dev.tidemark.read.Subscription;
 import dev.tidemark.read.View;
 import dev.tidemark.read.World;
+import io.vertx.core.Promise;
 import java.util.List;
 import java.util.Random;
 import java.util.stream.IntStream;
@@ -83,6 +84,23 @@ class RelaysTest {
             assertSame(all.get(0).recorder.lists.get(0), one.recorder.lists.get(0));
         }
         assertEquals(1_000, node.relays.subscriptions());
+    }
+
+    @Test
+    void aPageThatWasReadBeforeASubscriberCameDoesNotCatchItUp() {
+        world.append(1);
+        follow("latest");
+        pass(5);
+        Promise<Void> arrival = Promise.promise();
+        node.pagesArrive = arrival.future();
+        appendSlowly(20);
+        Followed late = follow(world.cursor(1));
+        pass(5);
+        arrival.complete();
+        pass(20);
+
+        assertEquals(ids(1), late.recorder.given);
+        assertEquals(List.of("hello", "events", "caughtUp"), late.recorder.said);
     }
 
     @Test

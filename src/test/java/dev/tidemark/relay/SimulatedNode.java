@@ -34,6 +34,9 @@ final class SimulatedNode implements Shards, Relays.Owners {
     /** One call in so many meets a fault; 0 for none. */
     int faultsEvery;
 
+    /** Pages that have been read arrive only once this is complete. */
+    Future<Void> pagesArrive = Future.succeededFuture();
+
     boolean away;
     boolean older;
     int starts;
@@ -98,6 +101,7 @@ final class SimulatedNode implements Shards, Relays.Owners {
                                     (Integer) with[2],
                                     (Long) with[3],
                                     waitMs))
+                            .eventually(() -> pagesArrive)
                             .andThen(ended -> reads -= counted);
                 }));
     }

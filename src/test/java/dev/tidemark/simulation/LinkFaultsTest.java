@@ -7,6 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.tidemark.event.chunk.Slice;
 import dev.tidemark.event.id.Position;
+import dev.tidemark.event.id.StreamName;
 import dev.tidemark.read.ReadRequest;
 import dev.tidemark.read.Reads;
 import dev.tidemark.read.TailAnswer;
@@ -98,6 +99,22 @@ class LinkFaultsTest {
         return scan.next(3, 1 << 16).compose(page -> {
             got.addAll(stream.see(page.events()));
             return page.end() ? Future.succeededFuture() : pull(scan, stream, got);
+        });
+    }
+
+    @Test
+    void theBeginningOfANameIsNoStream() throws Exception {
+        NodeScene.play(scene -> {
+            scene.create(StreamKind.SPREAD_WINDOWED);
+            Owner.OfNode via = scene.connectTo(StreamKind.SPREAD_WINDOWED, 1);
+            String whole = StreamKind.SPREAD_WINDOWED.stream.value();
+            // Some of these names belong to the stream's shard.
+            for (int length = 1; length <= whole.length(); length++) {
+                StreamName name = new StreamName(whole.substring(0, length));
+                Future<Boolean> exists = scene.site()
+                        .send("a look-up", backend -> via.parts.names().has(name));
+                assertEquals(length == whole.length(), scene.await(exists), name.value());
+            }
         });
     }
 

@@ -116,6 +116,22 @@ class RecordScriptsTest {
     }
 
     @Test
+    void aDeletionThatRedisHasMissedOutlivesACompaction() throws Exception {
+        play(Plan.Kind.SERVER, "archive.young_bytes=2KiB erase_within=8s", s -> {
+            s.archive("s", "one");
+            s.world.redis.away();
+            s.beginToDelete("s");
+            s.runUntil("it is gone", () -> !s.has("s"));
+            s.run(20_000);
+            s.kill();
+            s.world.redis.back();
+            s.start();
+            s.run(5_000);
+            assertFalse(s.has("s"));
+        });
+    }
+
+    @Test
     void aRemovalFromTheTierGoesOnWithoutTheTombstoneInRedis() throws Exception {
         play(CLUSTER, FOLDERS, s -> {
             s.archive("s", "one");

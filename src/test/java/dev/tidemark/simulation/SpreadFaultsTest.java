@@ -10,9 +10,13 @@ import dev.tidemark.event.id.Position;
 import dev.tidemark.event.id.StripeId;
 import dev.tidemark.keeper.Siblings;
 import dev.tidemark.livelog.FakeLiveLog;
+import dev.tidemark.read.ReadPage;
+import dev.tidemark.read.ReadRequest;
+import dev.tidemark.read.Reads;
 import dev.tidemark.read.SubscribeRequest;
 import dev.tidemark.read.TailAnswer;
 import dev.tidemark.read.View;
+import io.vertx.core.Future;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -49,6 +53,29 @@ class SpreadFaultsTest {
                 assertEquals(List.of(2), tail.seam().missingMembers());
                 assertTrue(scene.end(scene.readers().read(stream, Position.ZERO, false, view, false))
                         .failed());
+            }
+        });
+    }
+
+    @Test
+    void aReadThatLosesAMemberOnItsWayIsNotComplete() throws Exception {
+        NodeScene.play(scene -> {
+            scene.create(SPREAD);
+            scene.connectTo(SPREAD, 0);
+            List<Reads.Scan> scans = new ArrayList<>();
+            for (boolean descending : List.of(false, true)) {
+                ReadRequest all = new ReadRequest(null, null, null, null, 100, descending, View.SEALED, false);
+                scans.add(scene.await(
+                        scene.site().send("a read", backend -> backend.reads().scan(SPREAD.stream, all))));
+            }
+            scene.isolate(scene.owner(SPREAD, 2));
+            for (Reads.Scan scan : scans) {
+                scene.site().trouble(60_000);
+                Future<ReadPage> next = scene.site().send("a page", backend -> scan.next(100, 1 << 16));
+                scene.shards().runUntil("the read gives up", next::isComplete);
+                ReadPage page = scene.await(next);
+                assertTrue(page.end());
+                assertFalse(page.complete());
             }
         });
     }
