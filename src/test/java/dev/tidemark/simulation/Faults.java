@@ -123,8 +123,8 @@ final class Faults {
                 during(
                         "a node is cut off from the table",
                         ms,
-                        () -> machine.isCutFromTable = true,
-                        () -> machine.isCutFromTable = false);
+                        () -> machine.cutsFromTable++,
+                        () -> machine.cutsFromTable--);
             case 3 ->
                 during(
                         "a node is cut off from the others",

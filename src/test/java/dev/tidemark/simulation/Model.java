@@ -35,6 +35,8 @@ final class Model {
     private final BitSet lostSinceStart = new BitSet();
 
     private long losses;
+    /** Nodes that have seen a loss also doubt an owner that starts and dies soon after it. */
+    private long doubtedUntilMs;
 
     Model(World world, Plan plan, Site site) {
         this.world = world;
@@ -164,13 +166,14 @@ final class Model {
             }
         }
         losses += lostSinceStart.get(shard) ? 1 : 0;
-        lostSinceStart.clear(shard);
+        lostSinceStart.set(shard, plan.processes() > 1 && world.time.elapsedMs() < doubtedUntilMs);
     }
 
     /** Notes that Redis has lost data. A cluster's disks never count, because the next owner has another. */
     void lose(boolean diskToo) {
         losses++;
         lostSinceStart.set(0, plan.shards());
+        doubtedUntilMs = site.processes.isEmpty() ? 0 : world.time.elapsedMs() + 10_000;
         boolean onlyTier = diskToo || plan.inCluster();
         sent.values().forEach(events -> events.values().forEach(event -> event.mayBeLost |= event.id == null));
         for (History stream : all()) {

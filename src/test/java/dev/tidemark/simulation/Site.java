@@ -488,7 +488,7 @@ final class Site {
     void takeFromLiving() throws IOException {
         world.note("a take-over from a living owner");
         Owner from = owner;
-        from.machine.isCutFromTable = true;
+        from.machine.cutsFromTable++;
         add();
         world.check(
                 world.time.runUntil(() -> owner != from || hasDead(), UNSERVED_MS_MAX),

@@ -50,8 +50,8 @@ public final class SimulatedMachine implements Machine, Network {
 
     private final boolean isSmall;
 
-    /** True while the cluster's table is unreachable from here, although the keys of the shards aren't. */
-    public boolean isCutFromTable;
+    /** Number of faults that cut this process off from the cluster's table, but not from the keys of the shards. */
+    public int cutsFromTable;
 
     /** True until a node listens. The tier doesn't fail for it, as if it had started before the outage. */
     public boolean isJoining;
@@ -278,7 +278,7 @@ public final class SimulatedMachine implements Machine, Network {
 
     @Override
     public ClusterTable table(Vertx on, RedisSettings settings) {
-        return new FakeTable(world.redis, world.time, () -> isCutFromTable);
+        return new FakeTable(world.redis, world.time, () -> cutsFromTable > 0);
     }
 
     @Override
