@@ -4,7 +4,7 @@ import io.vertx.core.Future;
 
 /**
  * The steps by which a cluster's shard leaves its streams to the next owner, and their order. A new step is a method of {@link Ports}, a call
- * here, and its work in {@link Shard}. The cluster's simulation runs this class with ports of its own. On the shard's context.
+ * here, and its work in {@link Shard}. On the shard's context.
  */
 public final class HandOver {
     private static final long QUIET_LOOK_MS = 10;

@@ -4,13 +4,14 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import java.util.List;
+import java.util.Map;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** A node that stops in order removes its line. Others must not take that for a Redis that has lost data. */
 class DepartureTest {
-    private final ClusterSimulation cluster = new ClusterSimulation(1, SimulatedRedis.Mutant.NONE, 2);
+    private final StubCluster cluster = new StubCluster(1, 2);
 
     private void start(int nodes) {
         for (int i = 0; i < nodes; i++) {
@@ -21,12 +22,9 @@ class DepartureTest {
         cluster.nodes.forEach(node -> node.served.clear());
     }
 
-    private List<Boolean> doubtsOfStarts(SimulatedNode node) {
+    private List<Boolean> doubtsOfStarts(StubNode node) {
         cluster.settle();
-        return node.served.stream()
-                .map(SimulatedNode.Served::doubted)
-                .distinct()
-                .toList();
+        return node.served.stream().map(StubNode.Served::doubted).distinct().toList();
     }
 
     @ParameterizedTest
@@ -41,6 +39,24 @@ class DepartureTest {
             cluster.redis.forget();
         }
         assertEquals(List.of(goesBack), doubtsOfStarts(cluster.nodes.get(0)));
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void aNewNodeLearnsTheDoubtsOfTheOthers(boolean goesBack) {
+        start(2);
+        Map<String, String> backup = cluster.redis.lines();
+        cluster.pass(2_000);
+        cluster.nodes.remove(1).kill();
+        cluster.nodes.get(0).failing = 100;
+        // Its last heartbeat may still be under way.
+        cluster.pass(50);
+        if (goesBack) {
+            cluster.redis.restore(backup);
+        }
+        cluster.pass(1_000);
+        cluster.add();
+        assertEquals(List.of(goesBack), doubtsOfStarts(cluster.nodes.get(1)));
     }
 
     @Test

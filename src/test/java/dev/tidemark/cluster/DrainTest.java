@@ -4,14 +4,13 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import dev.tidemark.cluster.SimulatedRedis.Mutant;
 import java.util.List;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
 /** Drained and arriving nodes among real ones, in simulated time. */
 class DrainTest {
-    private final ClusterSimulation cluster = new ClusterSimulation(1, Mutant.NONE);
+    private final StubCluster cluster = new StubCluster(1);
 
     @BeforeEach
     void startThreeNodes() {
@@ -64,7 +63,7 @@ class DrainTest {
     @Test
     void aNewNodeIsAwaitedUntilItHasItsShareAndNeverAgain() {
         cluster.add();
-        SimulatedNode added = cluster.nodes.get(3);
+        StubNode added = cluster.nodes.get(3);
         added.prepareMs = 1_000;
         for (int ms = 0; !added.node.arrival.awaited().isEmpty(); ms += 10) {
             assertTrue(ms < 20_000, added.node.arrival.awaited());
@@ -79,7 +78,7 @@ class DrainTest {
     @Test
     void aFaultKeepsANewNodeOutOfServiceOnlyWhileASettledOneIsThere() {
         cluster.add();
-        SimulatedNode added = cluster.nodes.get(3);
+        StubNode added = cluster.nodes.get(3);
         added.isInterim = true;
         assertEquals(List.of(3, 3, 3, 3), loadsAfter(10_000));
         assertTrue(added.node.arrival.awaited().contains("archives"));

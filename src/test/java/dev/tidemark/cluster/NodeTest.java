@@ -5,7 +5,6 @@ import static org.junit.jupiter.api.Assertions.assertNotNull;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import dev.tidemark.cluster.SimulatedRedis.Mutant;
 import dev.tidemark.event.id.Problem;
 import io.vertx.core.Future;
 import org.junit.jupiter.api.Test;
@@ -14,7 +13,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /** How soon shards are served, and when they stay where they are. */
 class NodeTest {
-    private final ClusterSimulation cluster = new ClusterSimulation(1, Mutant.NONE);
+    private final StubCluster cluster = new StubCluster(1);
 
     private void start(int nodes) {
         for (int i = 0; i < nodes; i++) {
@@ -52,7 +51,7 @@ class NodeTest {
     @Test
     void theShardsOfAPausedNodeAreTakenAfterDeadAfter() {
         start(3);
-        SimulatedNode paused = cluster.nodes.get(0);
+        StubNode paused = cluster.nodes.get(0);
         paused.paused = true;
         cluster.pass(2_000);
         assertEquals(
@@ -83,8 +82,8 @@ class NodeTest {
     @ValueSource(ints = {1, 300, 400, 500, 1_000})
     void aPreparedNodeHearsAtOnceThatItHasTheShard(int prepareMs) {
         start(2);
-        SimulatedNode leaving = cluster.nodes.get(0);
-        SimulatedNode next = cluster.nodes.get(1);
+        StubNode leaving = cluster.nodes.get(0);
+        StubNode next = cluster.nodes.get(1);
         next.prepareMs = prepareMs;
         int all = next.starts + leaving.servers.size();
         leaving.leave();
@@ -100,8 +99,8 @@ class NodeTest {
     @Test
     void aShardThatIsGivenToALeavingNodeIsPassedOnAtOnce() {
         start(3);
-        SimulatedNode giver = cluster.nodes.get(0);
-        SimulatedNode taker = cluster.nodes.get(1);
+        StubNode giver = cluster.nodes.get(0);
+        StubNode taker = cluster.nodes.get(1);
         giver.stops = 0;
         cluster.nodes.get(2).prepareMs = 2_000;
         giver.leave();
@@ -122,7 +121,7 @@ class NodeTest {
     @Test
     void aNodeThatWakesUpGetsNoShardWhileItsOldServersStillStop() {
         start(2);
-        SimulatedNode paused = cluster.nodes.get(0);
+        StubNode paused = cluster.nodes.get(0);
         paused.paused = true;
         cluster.pass(6_000);
         paused.paused = false;
@@ -178,12 +177,12 @@ class NodeTest {
     void noShardMovesForBalanceWhileTheTierIsAway() {
         start(2);
         int starts = cluster.starts();
-        cluster.traffic.tierAway = true;
+        cluster.tierAway = true;
         cluster.add();
         cluster.pass(30_000);
         assertEquals(starts, cluster.starts());
         assertEquals(12, cluster.openServers());
-        cluster.traffic.tierAway = false;
+        cluster.tierAway = false;
         cluster.pass(5_000);
         assertEquals(4, cluster.nodes.get(2).servers.size());
     }
@@ -191,14 +190,14 @@ class NodeTest {
     @Test
     void aLeavingNodeEndsEvenIfNobodyCanPrepare() {
         start(3);
-        cluster.traffic.tierAway = true;
-        SimulatedNode leaving = cluster.nodes.get(0);
+        cluster.tierAway = true;
+        StubNode leaving = cluster.nodes.get(0);
         leaving.leave();
         cluster.pass(14_000);
         assertEquals(4, leaving.servers.size());
         cluster.pass(2_000);
         assertTrue(leaving.dead);
-        cluster.traffic.tierAway = false;
+        cluster.tierAway = false;
         assertWithin(1_000, cluster.servedAfterMs());
     }
 
@@ -206,10 +205,10 @@ class NodeTest {
     @ValueSource(ints = {1_200, 2_000, 3_300, 20_000})
     void shardsAreServedAndSpreadSoonAfterTheTierIsBack(int awayMs) {
         start(3);
-        cluster.traffic.tierAway = true;
+        cluster.tierAway = true;
         cluster.nodes.remove(0).kill();
         cluster.pass(awayMs);
-        cluster.traffic.tierAway = false;
+        cluster.tierAway = false;
         assertWithin(1_000, cluster.servedAfterMs());
         cluster.pass(4_000);
         assertEquals(6, cluster.nodes.get(0).servers.size());
@@ -231,7 +230,7 @@ class NodeTest {
     void aNodeThatCannotStartShardsPassesThemOnAndGetsFewerAndFewer() {
         start(2);
         cluster.add();
-        SimulatedNode broken = cluster.nodes.get(2);
+        StubNode broken = cluster.nodes.get(2);
         broken.failing = 100;
         cluster.pass(100_000);
         assertTrue(broken.starts <= 5, broken.starts + " starts");
@@ -241,7 +240,7 @@ class NodeTest {
     @Test
     void aNodeWithAFullDiskGivesItsShardsAwayUntilItHasRoom() {
         start(3);
-        SimulatedNode full = cluster.nodes.get(0);
+        StubNode full = cluster.nodes.get(0);
         full.diskFull = true;
         cluster.pass(5_000);
         assertEquals(0, full.servers.size());
@@ -258,7 +257,7 @@ class NodeTest {
     void aNodeWithAWrongClockGetsShardsOnlyIfNoOtherIsLeft(int skewMs) {
         start(2);
         cluster.add();
-        SimulatedNode wrong = cluster.nodes.get(2);
+        StubNode wrong = cluster.nodes.get(2);
         wrong.skewMs = skewMs;
         cluster.nodes.remove(0).kill();
         cluster.pass(10_000);
@@ -288,7 +287,7 @@ class NodeTest {
     @Test
     void aSmallSkewIsAWarningAndAPauseIsNoSkew() {
         start(2);
-        SimulatedNode node = cluster.nodes.get(0);
+        StubNode node = cluster.nodes.get(0);
         node.node.outdated();
         node.run();
         node.paused = true;
@@ -305,7 +304,7 @@ class NodeTest {
     @ParameterizedTest
     @ValueSource(longs = {1, 2, 3, 4, 5})
     void aSlowClusterSettlesAfterAKill(long seed) {
-        ClusterSimulation slow = new ClusterSimulation(seed, Mutant.NONE);
+        StubCluster slow = new StubCluster(seed);
         for (int i = 0; i < 3; i++) {
             slow.add();
         }
@@ -336,7 +335,7 @@ class NodeTest {
     @ValueSource(booleans = {true, false})
     void aLongStartKeepsItsShardOnlyWhileItMakesProgress(boolean progresses) {
         cluster.add();
-        SimulatedNode slow = cluster.nodes.get(0);
+        StubNode slow = cluster.nodes.get(0);
         slow.startMs = 1_000_000;
         cluster.pass(1_000);
         cluster.add();
@@ -357,11 +356,11 @@ class NodeTest {
         assertEquals(Problem.Kind.CONFLICT, refused.kind());
         assertTrue(refused.getMessage().contains("http://n3 reads only format 1"), refused::getMessage);
 
-        cluster.traffic.tierAway = true;
+        cluster.tierAway = true;
         cluster.nodes.get(2).paused = true;
         cluster.pass(10_000);
         assertThrows(Problem.class, () -> newer.requireFormat(2), "the silent node may still have its shards");
-        cluster.traffic.tierAway = false;
+        cluster.tierAway = false;
         cluster.pass(90_000);
         refused = assertThrows(Problem.class, () -> newer.requireFormat(2));
         assertTrue(refused.getMessage().contains("may only be paused"), refused::getMessage);
@@ -373,11 +372,7 @@ class NodeTest {
     @Test
     void aFencedServerIsReplacedAtOnce() {
         start(1);
-        SimulatedServer fenced = cluster.nodes.get(0).servers.get(0);
-        SimulatedServer undone = new SimulatedServer(fenced.shard, "undone", 2, Mutant.NONE, fenced.machine);
-        undone.tier.see();
-        undone.tier.succeed();
-        fenced.tier.look();
+        cluster.nodes.get(0).servers.get(0).open = false;
         assertWithin(600, cluster.servedAfterMs());
         assertEquals(13, cluster.starts());
     }

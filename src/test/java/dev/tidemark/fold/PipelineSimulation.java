@@ -622,7 +622,7 @@ class PipelineSimulation implements Simulation {
         if (before.hasLossAtEnd()) {
             assertFalse(world.startedClean(), "a stream that ends with a loss is taken for one that stopped in order");
             // A Redis without the fence of this loss also lacks the new owner's claim. Claims are left to
-            // RescueSimulation.
+            // TakeOverOrdersTest.
             olderRedis.copy();
         }
     }

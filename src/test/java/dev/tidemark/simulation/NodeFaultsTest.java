@@ -28,7 +28,10 @@ class NodeFaultsTest {
             Owner old = scene.connectTo(kind, 0);
             Follower follower = scene.follower(stream);
             follower.follow(60_000);
-            scene.site().run(500);
+            scene.site().run(5_000);
+            // The owner has ids for some seconds then, and only Redis can stop it.
+            scene.append(stream, 0);
+            old.machine.cutsFromTable++;
             scene.site().trouble(0);
             old.machine.pause();
             Future<Position> late = scene.writers().appendTo(stream, 0, 1);
@@ -36,6 +39,7 @@ class NodeFaultsTest {
             Position newest = scene.append(stream, 0);
             old.machine.wake();
             assertTrue(scene.end(late).failed());
+            old.machine.cutsFromTable--;
             scene.runUntil("the old owner's subscriber has the event", () -> follower.got.contains(newest));
             scene.settle();
             scene.appendToEach(stream, 1);

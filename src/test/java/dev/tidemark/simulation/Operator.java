@@ -10,6 +10,7 @@ import dev.tidemark.event.StoredFormat;
 import dev.tidemark.event.id.Position;
 import dev.tidemark.event.id.Problem;
 import dev.tidemark.event.id.StreamName;
+import dev.tidemark.livelog.FakeTable;
 import dev.tidemark.read.Seam;
 import dev.tidemark.read.StreamCopy;
 import dev.tidemark.read.Verification;
@@ -29,6 +30,7 @@ import java.io.IOException;
 import java.net.ConnectException;
 import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.IntSummaryStatistics;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -54,6 +56,27 @@ record Operator(World world, Site site, Model model) implements ClusterAdmin.Pee
 
     JsonObject status() {
         return get("the status", node -> node.admin().status(this));
+    }
+
+    /** Checks that all nodes know the owners, and that those which accept shards have about equally many. */
+    void checkPlacement() {
+        IntSummaryStatistics loads = new IntSummaryStatistics();
+        for (Owner process : site.processes) {
+            Owner.OfNode node = (Owner.OfNode) process;
+            for (int shard = 0; shard < site.plan.shards(); shard++) {
+                world.check(
+                        ((Owner.OfNode) site.ownerOf(shard))
+                                .url.equals(node.parts.node().url(shard)),
+                        "%s doesn't know the owner of shard %d",
+                        node,
+                        shard);
+            }
+            if (FakeTable.lines(world.redis).values().stream()
+                    .anyMatch(line -> line.contains(node.url + " accepting"))) {
+                loads.accept(node.backend().spreading().served().size());
+            }
+        }
+        world.check(loads.getMax() - loads.getMin() <= 1, "the shards are spread unevenly: %s", loads);
     }
 
     /** False if the cluster refuses. */

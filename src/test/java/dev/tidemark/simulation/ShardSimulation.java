@@ -88,6 +88,7 @@ final class ShardSimulation {
             }
             readEverything();
             if (plan.inCluster()) {
+                operator.checkPlacement();
                 operator.checkStreams(streams());
                 if (!streams().isEmpty() && world.faultDice.oneIn(4)) {
                     operator.restoreAfter(this::burst, streams(), plan.shards() == 3 ? 4 : plan.shards());

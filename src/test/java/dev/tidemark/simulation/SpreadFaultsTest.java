@@ -22,6 +22,8 @@ import java.util.List;
 import java.util.Map;
 import java.util.NavigableSet;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** A spread stream keeps its order and its members while their nodes fail. */
 class SpreadFaultsTest {
@@ -122,8 +124,9 @@ class SpreadFaultsTest {
         });
     }
 
-    @Test
-    void aMemberThatIsHandedOverStaysAboveSealedPositionsAlthoughItCanAskNobody() throws Exception {
+    @ParameterizedTest
+    @ValueSource(booleans = {true, false})
+    void aMemberThatMovesStaysAboveSealedPositionsAlthoughItCanAskNobody(boolean inOrder) throws Exception {
         NodeScene.play(scene -> {
             History stream = scene.create(SPREAD);
             Owner next = scene.site().add();
@@ -132,7 +135,11 @@ class SpreadFaultsTest {
             Position ahead = scene.append(stream, 0);
             assertTrue(scene.await(scene.readers().tail(stream, 1, View.SEALED)).complete());
             scene.isolate(next);
-            scene.site().stop(scene.owner(SPREAD, 1), false);
+            if (inOrder) {
+                scene.site().stop(scene.owner(SPREAD, 1), false);
+            } else {
+                scene.site().kill(scene.owner(SPREAD, 1), false);
+            }
             scene.site().awaitServed();
             assertTrue(scene.append(stream, 1).isAfter(ahead));
         });

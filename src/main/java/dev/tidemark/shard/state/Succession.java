@@ -6,7 +6,7 @@ import io.vertx.core.Future;
 
 /**
  * The order in which a new owner claims a cluster's shard. A new step is a method of {@link Ports}, a call here, and its work in
- * {@link TakeOver}. The cluster's simulation runs this class with ports of its own.
+ * {@link TakeOver}.
  */
 public final class Succession {
     /** Redis, the tier and the new data directory. Each method is called once. */

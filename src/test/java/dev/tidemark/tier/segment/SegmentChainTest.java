@@ -7,6 +7,7 @@ import dev.tidemark.tier.ObjectStore;
 import dev.tidemark.tier.StreamObjects;
 import java.util.Arrays;
 import java.util.List;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
@@ -39,5 +40,12 @@ class SegmentChainTest {
     void aSegmentThatASuccessorNeverSawCountsOnlyIfOthersLackAPartOfIt(String stored, String counted) {
         assertEquals(parts(counted), SegmentChain.of(parts(stored), true).parts());
         assertEquals(parts(counted), SegmentChain.of(parts(stored), false).parts());
+    }
+
+    @Test
+    void aLateShortSegmentHidesNoLongerOneOfAnEarlierOwner() {
+        assertEquals(
+                parts("0-5@2 0-25@1"),
+                SegmentChain.of(parts("0-25@1 0-5@2"), true).parts());
     }
 }

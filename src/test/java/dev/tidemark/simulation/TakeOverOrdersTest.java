@@ -1,0 +1,140 @@
+package dev.tidemark.simulation;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertSame;
+
+import dev.tidemark.read.TailAnswer;
+import dev.tidemark.read.View;
+import dev.tidemark.shard.Shard;
+import dev.tidemark.stream.LiveStream;
+import io.vertx.core.Future;
+import java.io.IOException;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** Rare orders of steps around a take-over. */
+class TakeOverOrdersTest {
+    /** Begins to take the shard over on a new node, and goes on until Redis or the tier has executed a command. */
+    private static Owner startUntil(ShardScene s, String command) throws IOException {
+        Owner next = s.site.add();
+        s.world.runUntil(command, 10_000);
+        return next;
+    }
+
+    private static void goOn(ShardScene s, History stream) throws IOException {
+        s.append(stream);
+        s.await(s.writers.fold(stream));
+        s.checkWhole(stream);
+        s.killAndStart();
+        s.checkWhole(stream);
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"connect", "confirm", "tombstones", "put owner"})
+    void aNodeThatWasPausedInItsStartLeavesTheShardToItsSuccessor(String step) throws Exception {
+        ShardScene.play(Plan.Kind.CLUSTER, ShardScene.FOLDERS, s -> {
+            History stream = s.create(StreamKind.QUIET);
+            s.kill();
+            Owner paused = startUntil(s, step);
+            paused.machine.pause();
+            s.site.add();
+            s.run(5_000);
+            s.append(stream);
+            Shard successor = s.site.shard(0);
+            paused.machine.wake();
+            s.run(5_000);
+            s.await(s.writers.fold(stream));
+            assertSame(successor, s.site.shard(0));
+            goOn(s, stream);
+        });
+    }
+
+    @ParameterizedTest
+    @CsvSource({"tombstones,false", "put owner,false", "put owner,true"})
+    void aFailoverThatUndoesAClaimLeavesOneOwnerWhoCanUpload(String step, boolean claimerDies) throws Exception {
+        ShardScene.play(Plan.Kind.CLUSTER, ShardScene.FOLDERS, s -> {
+            History stream = s.create(StreamKind.QUIET);
+            s.append(stream);
+            s.run(1_000);
+            Owner old = s.site.owner;
+            old.machine.cutsFromTable++;
+            s.run(500);
+            Runnable failOver = s.world.saveRedis();
+            old.machine.pause();
+            Owner claimer = startUntil(s, step);
+            if (claimerDies) {
+                s.site.kill(claimer, false);
+            }
+            failOver.run();
+            stream.mayHaveGap = true;
+            old.machine.cutsFromTable--;
+            old.machine.wake();
+            // An owner learns of another claim to the tier with an upload.
+            s.site.trouble(0);
+            s.site.owner.await("a fold", s.writers.fold(stream));
+            s.run(15_000);
+            goOn(s, stream);
+        });
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"tombstones", "put owner", "end"})
+    void anUploadThatArrivesDuringAStartChangesNothing(String step) throws Exception {
+        ShardScene.play(Plan.Kind.CLUSTER, ShardScene.FOLDERS, s -> {
+            History stream = s.create(StreamKind.QUIET);
+            s.append(stream);
+            s.world.uploadsLateByMs = 1;
+            var unused = s.writers.fold(stream);
+            s.runUntil("an upload is late", () -> !s.world.lateUploads.isEmpty());
+            s.kill();
+            s.world.uploadsLateByMs = 0;
+            s.world.time.run(10);
+            String name = s.world.lateUploads.iterator().next();
+            byte[] late = s.world.bucket.remove(name);
+            startUntil(s, step);
+            s.world.bucket.put(name, late);
+            s.run(5_000);
+            goOn(s, stream);
+        });
+    }
+
+    @Test
+    void anOwnerThatLivesOnGivesNoCompleteTailWithoutItsSuccessorsEvents() throws Exception {
+        ShardScene.play(Plan.Kind.CLUSTER, ShardScene.FOLDERS, s -> {
+            History stream = s.create(StreamKind.QUIET);
+            Owner old = s.site.owner;
+            LiveStream stale = s.kept(stream);
+            old.machine.cutsFromTable++;
+            s.site.add();
+            s.runUntil("another node has the shard", () -> s.site.owner != old);
+            s.append(stream);
+            s.run(100);
+            assertFalse(stale.liveLogReachable());
+            Future<TailAnswer> tail =
+                    old.send(backend -> backend.reads().tail(stream.kind.stream, 1, View.LIVE, 1 << 16));
+            assertFalse(old.await("a tail", tail) && tail.result().complete());
+        });
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {true, false})
+    void theEventsOfAnOwnerThatRedisForgetsAreRescuedOrAnnounced(boolean ownerLives) throws Exception {
+        ShardScene.play(Plan.Kind.CLUSTER, ShardScene.FOLDERS, s -> {
+            History stream = s.create(StreamKind.QUIET);
+            Runnable older = s.world.saveRedis();
+            s.site.handOver(() -> {});
+            s.append(stream);
+            if (!ownerLives) {
+                s.kill();
+                s.model.lose(false);
+            }
+            older.run();
+            s.run(10_000);
+            assertEquals(ownerLives ? 0 : 1, s.gaps(stream.kind).size());
+            goOn(s, stream);
+        });
+    }
+}
