@@ -63,6 +63,11 @@ public final class ArchiveCopy {
             return read(nothing, read);
         }
 
+        /** The totals of all that was pruned, if the files after that are lost; null if the archive has its beginning. */
+        default @Nullable ArchiveTotals beforeLostFiles() {
+            return null;
+        }
+
         /** The requests that are remembered at the end of a part, by stripe. */
         default Map<Integer, List<StoredRequest>> producers(ProducerBounds bounds) {
             return read(TreeMap::new, lease -> ProducerScan.between(lease, bounds));
@@ -140,6 +145,12 @@ public final class ArchiveCopy {
         ArchiveTotals known = totals;
         boolean counted = known != null;
         taken.totals = known == null ? totalsBefore(lease, start) : known.copy();
+        ArchiveTotals pruned = known == null && last.equals(Position.ZERO) ? archive.beforeLostFiles() : null;
+        if (pruned != null) {
+            // Readers take everything before a copy's first waypoint for pruned.
+            taken.totals = pruned.copy();
+            taken.hole = true;
+        }
         taken.totals.cycle = start.cycle();
         ExcerptReader reader = lease.reader();
         var unused = reader.takeHole();

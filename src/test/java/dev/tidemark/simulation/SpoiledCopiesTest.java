@@ -370,6 +370,33 @@ class SpoiledCopiesTest {
         });
     }
 
+    @Test
+    void theOldestFileIsAGapInTheTierIfItWasLostBeforeItsUpload() throws Exception {
+        run(true, "none", server -> {
+            server.create("s", Map.of("roll", "hourly", "live_max_age", "1s"));
+            server.world.refusedWrites = "put s/.*seg";
+            Position lost = server.append("s", "one");
+            server.fold("s");
+            server.awaitTrim("s");
+            server.kill();
+            server.world.time.run(7_200_000);
+            server.start();
+            server.archive("s", "two");
+            server.kill();
+            Files.delete(oldestFile(server, "s"));
+            server.world.refusedWrites = "";
+            server.start();
+            settleAndStop(server);
+            server.start();
+            server.run(5_000);
+            server.assertLacks("s", lost, "two");
+            server.stop();
+            server.startFromTier();
+            server.run(5_000);
+            server.assertLacks("s", lost, "two");
+        });
+    }
+
     // ---- a tier that differs from the disk
 
     @Test

@@ -9,6 +9,7 @@ import dev.tidemark.archive.ArchiveReader;
 import dev.tidemark.archive.ArchivedOrdinals;
 import dev.tidemark.archive.StreamCheck;
 import dev.tidemark.archive.StripeCount;
+import dev.tidemark.archive.format.ArchiveTotals;
 import dev.tidemark.archive.format.ProducerBounds;
 import dev.tidemark.archive.format.RollFiles;
 import dev.tidemark.archive.format.RollRule;
@@ -333,6 +334,11 @@ final class YoungArchive implements ArchiveAppender, ArchiveCopy.Source {
     @Override
     public ArchiveCopy copy(Position after) {
         return new ArchiveCopy(this, after);
+    }
+
+    @Override
+    public @Nullable ArchiveTotals beforeLostFiles() {
+        return queue.findFolder(id) instanceof ArchiveCopy.Source files ? files.beforeLostFiles() : null;
     }
 
     @Override

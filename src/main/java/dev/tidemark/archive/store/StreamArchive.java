@@ -602,6 +602,12 @@ public final class StreamArchive implements ArchiveAppender, ArchiveCopy.Source 
         return new ArchiveCopy(this, after);
     }
 
+    @Override
+    public @Nullable ArchiveTotals beforeLostFiles() {
+        boolean areLost = removed().stream().anyMatch(gap -> gap.reason() == Gap.Reason.DAMAGED);
+        return areLost && !id.name().isShared() ? Pruning.noted(path()) : null;
+    }
+
     /** Closes the files unless somebody uses them; false if somebody does. */
     public boolean closeUnlessBusy() {
         return files.closeUnlessBusy();
