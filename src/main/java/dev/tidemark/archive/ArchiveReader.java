@@ -55,6 +55,11 @@ public interface ArchiveReader {
     /** Brings watermark and figures up to date with the files on disk. Only the first call does that; later ones are cheap. Blocks. */
     void open();
 
+    /** False if this process knows only the archive's end, as an interim owner does. */
+    default boolean isHere() {
+        return true;
+    }
+
     /** True if events behind a position may have to be fetched from another machine, which can take long. Any thread. */
     default boolean isFar(Position after) {
         return false;

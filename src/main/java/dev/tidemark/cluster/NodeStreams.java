@@ -157,6 +157,12 @@ public final class NodeStreams implements Ingest, Reads, FoldRequests {
         return reads(name).tail(name, n, view, bytesMax);
     }
 
+    /** Goes on at the next owner also if the shard is here now, because nobody forwards a request for many streams. */
+    @Override
+    public Future<TailAnswer> peek(StreamName name, int n, View view, long bytesMax) {
+        return anywhere.peek(name, n, view, bytesMax);
+    }
+
     @Override
     public Future<Scan> scan(StreamName name, ReadRequest request) {
         return reads(name).scan(name, request);

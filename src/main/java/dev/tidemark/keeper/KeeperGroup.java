@@ -195,8 +195,20 @@ public final class KeeperGroup implements Keepers, Appends, SealedChunks, Stripe
 
     @Override
     public void found(LiveStream stream, List<Slice> newest) {
-        owner(stream, 0)
-                .execute(keeper -> keeper.stripe((KeeperStream) stream, 0).remember(newest));
+        owner(stream, 0).execute(keeper -> {
+            if (!stream.isIdle()) {
+                keeper.stripe((KeeperStream) stream, 0).remember(newest);
+            }
+        });
+    }
+
+    @Override
+    public boolean isInCharge(LiveStream stream, long withinMs) {
+        KeeperLoop loop = owner(stream, 0).keeper.loop;
+        return loop.trouble().isEmpty()
+                && !loop.isStopped()
+                && !loop.isOusted()
+                && loop.awayNs() <= withinMs * 1_000_000;
     }
 
     @Override

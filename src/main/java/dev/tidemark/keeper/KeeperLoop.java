@@ -38,7 +38,7 @@ public final class KeeperLoop {
 
     private @Nullable StripeAppender appender;
     private boolean connecting;
-    private boolean stopped;
+    private volatile boolean stopped;
     private long connectAtNs;
     private long backoffNs = BACKOFF_NS_MIN;
     /** Time at which Redis last answered an append. */

@@ -18,6 +18,11 @@ public interface Reads {
      */
     Future<TailAnswer> tail(StreamName name, int n, View view, long bytesMax);
 
+    /** A {@link #tail} that doesn't count as a use of the stream. An idle stream stays idle, unless only an opening can tell its newest events. */
+    default Future<TailAnswer> peek(StreamName name, int n, View view, long bytesMax) {
+        return tail(name, n, view, bytesMax);
+    }
+
     /** Starts a merge-read. Reads nothing before {@link Scan#next}. Fails if the range is wrong or its start is gone. */
     Future<Scan> scan(StreamName name, ReadRequest request);
 

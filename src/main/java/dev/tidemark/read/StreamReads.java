@@ -24,6 +24,7 @@ import dev.tidemark.read.merge.TailRead;
 import dev.tidemark.runtime.ClientMemory;
 import dev.tidemark.runtime.Clock;
 import dev.tidemark.runtime.EventLoop;
+import dev.tidemark.runtime.Lease;
 import dev.tidemark.runtime.MemoryUse;
 import dev.tidemark.runtime.Workers;
 import dev.tidemark.stream.FoldStatus;
@@ -105,14 +106,40 @@ public final class StreamReads implements Reads, Audits.Port {
 
     @Override
     public Future<TailAnswer> tail(StreamName name, int n, View view, long bytesMax) {
+        return collectTail(
+                n, bytesMax, room -> with(name, source -> ordinaryTail(counted(source, room), n, view, bytesMax)));
+    }
+
+    @Override
+    public Future<TailAnswer> peek(StreamName name, int n, View view, long bytesMax) {
+        return collectTail(n, bytesMax, room -> look(name, source -> peek(counted(source, room), n, view, bytesMax)));
+    }
+
+    private Future<TailAnswer> collectTail(int n, long bytesMax, Function<Lease, Future<TailAnswer>> read) {
         long mostBytes = memory.eventsBytes(n, bytesMax) + memory.pageBytes(TailRead.PAGE_BYTES);
-        return memory.collect(
-                MemoryUse.TAILS,
-                mostBytes,
-                room -> with(name, source -> {
-                    source.collectIn(room);
-                    return tail(counted(source), n, view, bytesMax).map(answer -> upToDate(source.stream(), answer));
-                }));
+        return memory.collect(MemoryUse.TAILS, mostBytes, read);
+    }
+
+    private Future<TailAnswer> peek(StreamSource source, int n, View view, long bytesMax) {
+        if (!endsInArchive(source.stream(), source.archive())) {
+            return ordinaryTail(source, n, view, bytesMax);
+        }
+        return TailRead.ofIdle(source, n, bytesMax)
+                .compose(found ->
+                        found.map(Future::succeededFuture).orElseGet(() -> ordinaryTail(source, n, view, bytesMax)));
+    }
+
+    /** True if a stream is idle, and nobody can have an event of it above its watermark. Without I/O. Any thread. */
+    public boolean endsInArchive(LiveStream stream) {
+        return endsInArchive(stream, ports.archives().apply(stream));
+    }
+
+    private boolean endsInArchive(LiveStream stream, ArchiveReader archive) {
+        return stream.isIdleAndWhole() && archive.isHere() && ports.tails().isInCharge(stream, ports.tailTimeoutMs());
+    }
+
+    private Future<TailAnswer> ordinaryTail(StreamSource source, int n, View view, long bytesMax) {
+        return tail(source, n, view, bytesMax).map(answer -> upToDate(source.stream(), answer));
     }
 
     /** Marks the answer if events may have come that memory doesn't show. */
@@ -371,6 +398,11 @@ public final class StreamReads implements Reads, Audits.Port {
     private StreamSource counted(StreamSource source) {
         source.countIn(figures, ports.clock());
         return source;
+    }
+
+    private StreamSource counted(StreamSource source, Lease room) {
+        source.collectIn(room);
+        return counted(source);
     }
 
     private StreamSource thinned(LiveStream stream, Filter filter) {

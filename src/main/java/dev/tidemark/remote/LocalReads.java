@@ -192,6 +192,11 @@ public final class LocalReads implements ShardReads {
     }
 
     @Override
+    public Future<TailAnswer> peek(StreamName name, int n, View view, long bytesMax) {
+        return whole(name, () -> reads.peek(name, n, view, bytesMax));
+    }
+
+    @Override
     public Future<Seam> seam(StreamName name) {
         return whole(name, () -> reads.seam(name));
     }

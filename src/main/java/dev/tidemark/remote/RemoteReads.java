@@ -39,6 +39,14 @@ public final class RemoteReads implements Reads {
     }
 
     @Override
+    public Future<TailAnswer> peek(StreamName name, int n, View view, long bytesMax) {
+        return of(name).peek(name, n, view, Math.min(bytesMax, TAIL_BYTES_MAX))
+                .recover(failure -> failure instanceof Problem problem && problem.kind() == Problem.Kind.NOT_IMPLEMENTED
+                        ? tail(name, n, view, bytesMax)
+                        : Future.failedFuture(failure));
+    }
+
+    @Override
     public Future<Scan> scan(StreamName name, ReadRequest request) {
         return of(name).extent(name, request).map(extent -> RemoteScan.of(of(name), extent, request));
     }

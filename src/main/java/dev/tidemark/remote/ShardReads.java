@@ -48,6 +48,9 @@ public interface ShardReads {
     /** See {@link dev.tidemark.read.Reads#tail}. */
     Future<TailAnswer> tail(StreamName name, int n, View view, long bytesMax);
 
+    /** See {@link dev.tidemark.read.Reads#peek}. Older nodes don't know this call. */
+    Future<TailAnswer> peek(StreamName name, int n, View view, long bytesMax);
+
     /** See {@link dev.tidemark.read.Reads#seam}. */
     Future<Seam> seam(StreamName name);
 

@@ -46,6 +46,14 @@ public final class SpreadReads implements Reads, FoldRequests {
     }
 
     @Override
+    public Future<TailAnswer> peek(StreamName name, int n, View view, long bytesMax) {
+        return map.either(
+                name,
+                () -> whole.peek(name, n, view, bytesMax),
+                stream -> new SpreadTail(stream, n, view, bytesMax, stream.ports.tailTimeoutMs()).read());
+    }
+
+    @Override
     public Future<Scan> scan(StreamName name, ReadRequest request) {
         // A cursor of another generation is a reason to doubt what this node knows, so the members are asked first.
         return map.either(

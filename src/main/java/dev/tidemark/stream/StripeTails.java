@@ -30,6 +30,14 @@ public interface StripeTails {
     void found(LiveStream stream, List<Slice> newest);
 
     /**
+     * True if an append to an idle stream would come here: its keeper is connected to Redis, still has the prefix, and was alive within this
+     * many milliseconds.
+     */
+    default boolean isInCharge(LiveStream stream, long withinMs) {
+        return false;
+    }
+
+    /**
      * A stripe's part of a tail.
      *
      * @param ids ids of its newest events in memory, rising

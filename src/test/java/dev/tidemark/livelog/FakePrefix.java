@@ -168,7 +168,7 @@ public final class FakePrefix implements LiveLog {
 
     @Override
     public boolean isTaken() {
-        return isFenced();
+        return isFenced() || redis.isTaken();
     }
 
     @Override

@@ -15,6 +15,7 @@ import dev.tidemark.read.Reads;
 import dev.tidemark.read.View;
 import dev.tidemark.read.World;
 import io.vertx.core.Future;
+import java.lang.reflect.Proxy;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Random;
@@ -35,7 +36,10 @@ class RemoteReadsTest {
     }
 
     private Reads remote() {
-        ShardReads local = new LocalReads(world, world.reads(), () -> world);
+        return remote(new LocalReads(world, world.reads(), () -> world));
+    }
+
+    private static Reads remote(ShardReads local) {
         return new RemoteReads(new Shards() {
             @Override
             public int count() {
@@ -148,5 +152,21 @@ class RemoteReadsTest {
                 remote().scan(name(), new ReadRequest("nowhere", null, null, null, 1, false, View.LIVE, false));
         world.drain();
         assertEquals(Problem.Kind.BAD_REQUEST, ((Problem) scan.cause()).kind());
+    }
+
+    @Test
+    void aPeekAtAnOlderNodeIsATail() {
+        world.append(5);
+        ShardReads local = new LocalReads(world, world.reads(), () -> world);
+        ShardReads older = (ShardReads) Proxy.newProxyInstance(
+                getClass().getClassLoader(),
+                new Class<?>[] {ShardReads.class},
+                (proxy, call, arguments) -> call.getName().equals("peek")
+                        ? Future.failedFuture(new Problem(Problem.Kind.NOT_IMPLEMENTED, "upgrade that node"))
+                        : call.invoke(local, arguments));
+        assertEquals(
+                3,
+                Slice.count(result(remote(older).peek(name(), 3, View.LIVE, 1 << 20))
+                        .events()));
     }
 }

@@ -194,7 +194,9 @@ record Readers(World world, Site site) {
         List<Position> due = List.copyOf(stream.events.keySet());
         return site.send(
                         "tail " + wanted + " of " + stream.id,
-                        backend -> backend.reads().tail(stream.kind.stream, wanted, view, 1 << 20))
+                        backend -> wanted % 4 == 3
+                                ? backend.reads().peek(stream.kind.stream, wanted, view, 1 << 20)
+                                : backend.reads().tail(stream.kind.stream, wanted, view, 1 << 20))
                 .onSuccess(tail -> {
                     if (!tail.stream().equals(stream.id)) {
                         return;

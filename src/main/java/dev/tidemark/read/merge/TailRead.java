@@ -16,6 +16,8 @@ import io.vertx.core.Future;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.Executors;
 
 /**
  * Reads the newest N events of a stream, as one snapshot shows them. Events in memory are returned at once. The rest is read downwards from
@@ -47,6 +49,20 @@ public final class TailRead {
         }
         return source.open()
                 .compose(opened -> opened ? read(source, n, view, bytesMax) : archived(source, n, bytesMax));
+    }
+
+    /** Reads the tail of an idle stream from its archive. Empty if that lacks something, so that the stream must be opened. */
+    public static Future<Optional<TailAnswer>> ofIdle(StreamSource source, int n, long bytesMax) {
+        Position last = source.archive().watermark();
+        ReverseRead read = new ReverseRead(source, last.next(), Position.ZERO, true);
+        return source.onWorker(Executors.callable(source.archive()::open))
+                .compose(opened -> n == 0
+                        ? Future.succeededFuture(new Deep(List.of(), true))
+                        : further(source, read, List.of(), n, bytesMax, true))
+                .map(deep -> (deep.complete || Slice.jsonBytes(deep.events) >= bytesMax)
+                                && !source.watermark().isBefore(last)
+                        ? Optional.of(fitted(source, deep.events, deep.complete, source.cursor(last), bytesMax))
+                        : Optional.empty());
     }
 
     /** Reads the newest events of the archive, because the live log is away. */

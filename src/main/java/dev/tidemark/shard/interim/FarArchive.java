@@ -74,6 +74,11 @@ record FarArchive(
     public void open() {}
 
     @Override
+    public boolean isHere() {
+        return false;
+    }
+
+    @Override
     public boolean isFar(Position after) {
         return after.isBefore(watermark());
     }
