@@ -183,6 +183,9 @@ public interface ArchiveAppender extends ArchiveReader {
         return false;
     }
 
+    /** Puts everything above an event aside as damaged. The archive then counts that part as lost, until it is appended again. */
+    default void putAsideAfter(Position event) {}
+
     /** Closes files; the next call opens them again. */
     void close();
 }

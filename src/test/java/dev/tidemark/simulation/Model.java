@@ -38,6 +38,9 @@ final class Model {
     /** Nodes that have seen a loss also doubt an owner that starts and dies soon after it. */
     private long doubtedUntilMs;
 
+    /** The same for each shard from its first start after the loss, which an unreachable tier may have delayed. */
+    private final Map<Integer, Long> shardsDoubtedUntilMs = new TreeMap<>();
+
     Model(World world, Plan plan, Site site) {
         this.world = world;
         this.plan = plan;
@@ -157,6 +160,12 @@ final class Model {
     // ---- faults
 
     private void restart(int shard) {
+        if (lostSinceStart.get(shard) && plan.processes() > 1 && doubtedUntilMs > 0) {
+            shardsDoubtedUntilMs.putIfAbsent(shard, world.time.elapsedMs() + 10_000);
+        }
+        if (world.time.elapsedMs() < shardsDoubtedUntilMs.getOrDefault(shard, 0L)) {
+            lostSinceStart.set(shard);
+        }
         for (History stream : all()) {
             stream.mayHaveGap |= stream.hadRefusal && !stream.kind.isFinalWhenRead();
             if (lostSinceStart.get(shard)) {
@@ -173,6 +182,7 @@ final class Model {
     void lose(boolean diskToo) {
         losses++;
         lostSinceStart.set(0, plan.shards());
+        shardsDoubtedUntilMs.clear();
         doubtedUntilMs = site.processes.isEmpty() ? 0 : world.time.elapsedMs() + 10_000;
         boolean onlyTier = diskToo || plan.inCluster();
         sent.values().forEach(events -> events.values().forEach(event -> event.mayBeLost |= event.id == null));

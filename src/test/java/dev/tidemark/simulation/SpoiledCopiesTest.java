@@ -25,6 +25,7 @@ import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
+import java.util.function.Consumer;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -268,6 +269,47 @@ class SpoiledCopiesTest {
             assertEquals(
                     List.of("first", "the-damaged", "third", "fourth"),
                     server.read("s").events());
+        });
+    }
+
+    @ParameterizedTest
+    @CsvSource({"false,false", "false,true", "true,false", "true,true"})
+    void aFolderThatIsSpoiledBeforeItsUploadIsMendedFromTheQueue(boolean hasBase, boolean isRemoved) throws Exception {
+        run(true, "1KiB", server -> {
+            List<String> events = new ArrayList<>();
+            Consumer<String> add = event -> {
+                events.add(event);
+                server.archive("s", event);
+            };
+            Runnable move = () -> {
+                for (int i = 0; i < 4; i++) {
+                    add.accept(server.world.random.longs(25).boxed().toList().toString());
+                }
+            };
+            add.accept("first");
+            if (hasBase) {
+                move.run();
+                server.run(400_000);
+            }
+            server.stop();
+            server.world.time.run(DAY_MS);
+            server.start();
+            add.accept("the-damaged");
+            server.stop();
+            server.world.time.run(DAY_MS);
+            server.start();
+            move.run();
+            server.run(SETTLED_MS);
+            server.kill();
+            assertEquals(3, rollFiles(server, "s").size());
+            Path file = server.directory().resolve(rollFiles(server, "s").get(1));
+            assertTrue(isRemoved ? Files.deleteIfExists(file) : DiskImage.damage(file, "the-damaged"));
+            server.start();
+            server.run(400_000);
+            server.assertWhole("s", events);
+            server.stop();
+            server.startFromTier();
+            server.assertWhole("s", events);
         });
     }
 

@@ -69,6 +69,15 @@ public final class Moves {
         }
     }
 
+    /** Notes a stream's first use. An open move of an earlier process is read back before its upload. */
+    void opened(Row row) {
+        if (isOpen(row, row.summary())) {
+            synchronized (this) {
+                due.add(row);
+            }
+        }
+    }
+
     private boolean isLarge(Summary summary) {
         Summary.Parts parts = summary.parts();
         return queue.writesPieces() && Math.max(parts.bodyBytes(), parts.pieceBytes()) > queue.bytesMax();
@@ -128,7 +137,7 @@ public final class Moves {
         var unused = parts(row).folder();
         try {
             if (isOpen(row, summary)) {
-                raiseIfCopied(row);
+                resume(row);
             } else if (isLarge(summary)) {
                 move(row);
             }
@@ -153,7 +162,7 @@ public final class Moves {
         ArchiveAppender folder = parts(row).folder();
         Summary summary = row.summary();
         if (isOpen(row, summary)) {
-            raiseIfCopied(row);
+            resume(row);
         }
         boolean hasFile = folder != null && folder.totals().cycle != RollFiles.NONE;
         int oldest = folder != null && hasFile
@@ -228,6 +237,11 @@ public final class Moves {
                 becomeDirect(row);
             }
         }
+    }
+
+    private void resume(Row row) {
+        new MoveRepair(queue, row, queue.folder(row.id())).run();
+        raiseIfCopied(row);
     }
 
     private void raiseIfCopied(Row row) {
@@ -309,9 +323,9 @@ public final class Moves {
             becomeDirect(row);
             return;
         }
+        new MoveRepair(queue, row, queue.folder(id)).run();
         Runnable ends = queue.host().beginMove(id);
         noteDirect(row);
-        var unusedEnd = queue.folder(id).prove();
         byte[] unmoved = parts(row).unmoved().archive().bytes();
         var unused = fits.apply(row.summary());
         // The piece comes later, so that a failure leaves no folder that is ahead of a row in use.
@@ -391,7 +405,7 @@ public final class Moves {
         queue.rows.unmark(Objects.requireNonNull(queue.row(stream)), Mark.DIRECT);
     }
 
-    /** Comes before a direct stream's folder gqueue.rows. A start would take the entry of a failed {@link #enter} for the stream's end. */
+    /** Comes before a direct stream's folder grows. A start would take the entry of a failed {@link #enter} for the stream's end. */
     void dropFailedEntries() {
         if (hasFailedEntry) {
             queue.writer().writing.lock();

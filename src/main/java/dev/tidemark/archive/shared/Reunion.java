@@ -94,6 +94,7 @@ public final class Reunion {
             return;
         }
         folder.open();
+        attempt(record, () -> new MoveRepair(queue, row, folder).run());
         if (!summary.isBeyond(folder.totals())) {
             // A row that tells the end stays right until the folder grows, so the stream needn't become direct.
             if (attempt(record, () -> queue.moves.noteDirect(row)) || isAhead(folder.totals(), summary)) {

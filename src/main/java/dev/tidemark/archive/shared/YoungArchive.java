@@ -270,6 +270,7 @@ final class YoungArchive implements ArchiveAppender, ArchiveCopy.Source {
             folder().open();
         } else if (!now.row.is(Mark.CHECKED) || !now.row.state().isAlive()) {
             now.parts.checkEnd();
+            queue.moves.opened(now.row);
         } else {
             var unused = now.parts.folder();
         }

@@ -70,10 +70,15 @@ public final class Recovery {
 
     /** The end that the archive proves. Everything up to there is forced. */
     ArchiveTotals run() {
+        return run(CleanClose.read(folder.path()));
+    }
+
+    /** @param marker the end at the last clean stop; null to search without it */
+    ArchiveTotals run(@Nullable ArchiveTotals marker) {
         try {
             Disk.deleteTree(folder.path().resolve(FileRewrite.DIRECTORY));
             folder.tidy(blockBytes);
-            ArchiveTotals marker = CleanClose.read(folder.path());
+
             while (true) {
                 int[] cycles = folder.cycles();
                 if (cycles.length == 0) {

@@ -582,6 +582,20 @@ public final class StreamArchive implements ArchiveAppender, ArchiveCopy.Source 
         }
     }
 
+    @Override
+    public void putAsideAfter(Position event) {
+        synchronized (writing) {
+            ArchiveTotals known = view.end();
+            inDoubt = true;
+            ArchiveTotals found = new Recovery(
+                            folder, archive.blockBytes(), archive.disk(), files.reserveBytes(), event, event)
+                    .run(null);
+            shortened(known, found);
+            takeUp(found);
+            holes.forget();
+        }
+    }
+
     // ---- checks and the end of use
 
     /** Looks quickly for missing files, as {@link QuickCheck#look} does, and notes them in {@link Archive#troubles}. */

@@ -1,0 +1,68 @@
+package dev.tidemark.archive.shared;
+
+import dev.tidemark.archive.ArchiveAppender;
+import dev.tidemark.archive.ArchivePage;
+import dev.tidemark.event.Limits;
+import dev.tidemark.event.chunk.Chunk;
+import dev.tidemark.event.chunk.Slice;
+import dev.tidemark.event.id.Gap;
+import dev.tidemark.event.id.Position;
+import java.util.List;
+import java.util.function.UnaryOperator;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Mends a folder whose moved events are damaged while the recent part still has them. Otherwise the end of the move would drop the good copy.
+ * Blocks, and runs where {@link Moves} do.
+ */
+record MoveRepair(SharedQueue queue, Row row, ArchiveAppender folder) {
+    private static final int PAGE_BYTES = 1 << 20;
+
+    void run() {
+        Summary summary = row.summary();
+        Position end = folder.prove();
+        Position from = summary.start().last;
+        Position through = Position.min(end, summary.last());
+        if (firstDamage(from, through) == null) {
+            return;
+        }
+        ArchiveParts parts = new ArchiveParts(queue, row, row.id());
+        RecentPart.Loaded recent = parts.after(summary.start(), UnaryOperator.identity());
+        if (recent.lacksParts() || !summary.isCertain()) {
+            return;
+        }
+        Chunk events = recent.archive()
+                .forward(from, through, Integer.MAX_VALUE, SharedQueue.BYTES_CEILING, null)
+                .events();
+        var unused = folder.mend(List.of(new Slice(events, 0, events.count())));
+        Gap left = firstDamage(from, through);
+        // An older file is written again with all that follows it, so the recent part must have that too.
+        if (left != null && !end.isAfter(summary.last())) {
+            Chunk before =
+                    folder.readReverse(left.from().next(), Position.ZERO, 1, 1).events();
+            Runnable ends = queue.host().beginMove(row.id());
+            folder.putAsideAfter(before.count() == 0 ? Position.ZERO : before.last());
+            queue.folders.extend(
+                    queue.rows.record(row.head()),
+                    parts.after(folder.totals(), UnaryOperator.identity())
+                            .archive()
+                            .bytes());
+            ends.run();
+        }
+    }
+
+    private @Nullable Gap firstDamage(Position after, Position through) {
+        for (Position at = after; at.isBefore(through); ) {
+            ArchivePage page = folder.read(at, through, Limits.SLICE_EVENTS_MAX, PAGE_BYTES);
+            for (Gap gap : Stream.concat(folder.removed().stream(), page.gaps().stream())
+                    .toList()) {
+                if (gap.reason() == Gap.Reason.DAMAGED && gap.to().isAfter(after)) {
+                    return gap;
+                }
+            }
+            at = page.more() && page.events().count() > 0 ? page.events().last() : through;
+        }
+        return null;
+    }
+}
