@@ -433,7 +433,16 @@ paths:
 
         For exactly-once, send a `Producer-Id`, raise `Producer-Epoch` with each request, and have one request under way. A retry may
         have all parts, or only those that failed.
+
+        With `application/vnd.tidemark.parts`, each part has its own producer, and fails alone. A part is a line of JSON with `stream`,
+        `bytes`, and optionally `content_type`, `producer`, `epoch` and `seq`; then so many bytes, as the stream's own route takes them;
+        then a line feed. A retry may take either route. The header `Tidemark-Parts: 1`, in this response and in that to an append with a
+        `Producer-Id`, says that all nodes take this form.
       parameters:
+        - name: ids
+          in: query
+          description: Return the id of each event.
+          schema: {type: boolean}
         - name: late
           in: query
           description: Store late events, even if their streams refuse them.
@@ -469,6 +478,8 @@ paths:
         content:
           application/vnd.tidemark.events+ndjson:
             schema: {$ref: '#/components/schemas/StreamEnvelope'}
+          application/vnd.tidemark.parts:
+            schema: {}
       responses:
         '200':
           description: All parts were stored before.
@@ -480,6 +491,11 @@ paths:
           content:
             application/json:
               schema: {$ref: '#/components/schemas/AppendedMany'}
+        '207':
+          description: Only for `application/vnd.tidemark.parts`. Some parts failed.
+          content:
+            application/json:
+              schema: {$ref: '#/components/schemas/PartOutcomes'}
         '400': {$ref: '#/components/responses/Problem'}
         '401': {$ref: '#/components/responses/Problem'}
         '403': {$ref: '#/components/responses/Problem'}
@@ -1861,6 +1877,16 @@ components:
           type: array
           items: {$ref: '#/components/schemas/Appended'}
 
+    PartOutcomes:
+      type: object
+      required: [streams]
+      additionalProperties: false
+      properties:
+        streams:
+          description: One for each part, in their order.
+          type: array
+          items: {$ref: '#/components/schemas/PartOutcome'}
+
     PartOutcome:
       description: The outcome for one stream. It has `problem`, or else the fields of `Appended`.
       type: object
@@ -1877,6 +1903,9 @@ components:
         finished: {$ref: '#/components/schemas/Finished'}
         ack: {type: string, enum: [live]}
         hint: {type: string}
+        ids:
+          type: array
+          items: {$ref: '#/components/schemas/EventId'}
 
     PartProblem:
       description: The problem that an append to this stream alone would get. It may have further fields of `Problem`.

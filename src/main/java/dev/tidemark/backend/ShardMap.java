@@ -15,4 +15,7 @@ public interface ShardMap extends ShardPlaces {
     /** The address for clients of the node that serves a shard now, as in {@code Tidemark-Owner}; null if it isn't known. */
     @Nullable
     String clientUrl(int shard);
+
+    /** True if every living node takes requests that appends share. */
+    boolean allTakeParts();
 }

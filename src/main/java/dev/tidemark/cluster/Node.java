@@ -260,7 +260,8 @@ public final class Node implements ShardMap {
                 StoredFormat.newest(),
                 doubts.own(),
                 clientUrl,
-                phase());
+                phase(),
+                true);
     }
 
     private NodeLine.Phase phase() {
@@ -565,6 +566,11 @@ public final class Node implements ShardMap {
     @Override
     public boolean isHere(int shard) {
         return picture.here().contains(shard);
+    }
+
+    @Override
+    public boolean allTakeParts() {
+        return picture.allTakeParts();
     }
 
     @Override

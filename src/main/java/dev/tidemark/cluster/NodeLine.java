@@ -23,8 +23,8 @@ import org.jspecify.annotations.Nullable;
  * </pre>
  *
  * <p>Then follow {@code unfit} if {@link Fitness} says so, {@code format=N} for the newest stored format that the node reads (1 if it is missing),
- * {@code doubts=0:3,4:1} for the shards of {@link Doubts}, {@code clients=URL} for its address for clients, and {@code phase=DRAINING} unless its {@link Phase} is the usual one. Later
- * versions may add fields at the end.
+ * {@code doubts=0:3,4:1} for the shards of {@link Doubts}, {@code clients=URL} for its address for clients, {@code phase=DRAINING} unless its {@link Phase} is the usual one,
+ * and {@code parts=1} if it takes requests that appends share. Later versions may add fields at the end.
  */
 record NodeLine(
         String url,
@@ -37,7 +37,8 @@ record NodeLine(
         int format,
         SortedMap<Integer, Long> doubts,
         @Nullable String clientUrl,
-        Phase phase) {
+        Phase phase,
+        boolean takesParts) {
 
     /** The place of a node between its start and its stop. */
     enum Phase {
@@ -51,7 +52,7 @@ record NodeLine(
     private static final String LIST = "(-|\\d+:\\d+(?:,\\d+:\\d+)*)";
     private static final Pattern TEXT = Pattern.compile("\\d+ (\\S+) (accepting|closed) " + LIST + " " + LIST + " "
             + LIST + " (?:-|(\\d{1,9})>(\\S+))( unfit)?(?: format=(\\d{1,9}))?(?: doubts=" + LIST + ")?"
-            + "(?: clients=(\\S+))?(?: phase=(JOINING|DRAINING|STOPPING))?(?: .*)?");
+            + "(?: clients=(\\S+))?(?: phase=(JOINING|DRAINING|STOPPING))?( parts=1)?(?: .*)?");
 
     /** A line that this version can't read: a node that has nothing and gets nothing. */
     private static final NodeLine UNREADABLE = new NodeLine(
@@ -65,7 +66,8 @@ record NodeLine(
             1,
             new TreeMap<>(),
             null,
-            Phase.SERVING);
+            Phase.SERVING,
+            false);
 
     /** A shard that its owner will hand over as soon as the target is prepared. */
     record Offer(int shard, String target) {}
@@ -84,7 +86,8 @@ record NodeLine(
                         parts.group(9) == null ? 1 : Integer.parseInt(parts.group(9)),
                         shards(parts.group(10) == null ? "-" : parts.group(10)),
                         parts.group(11),
-                        parts.group(12) == null ? Phase.SERVING : Phase.valueOf(parts.group(12)))
+                        parts.group(12) == null ? Phase.SERVING : Phase.valueOf(parts.group(12)),
+                        parts.group(13) != null)
                 : UNREADABLE;
     }
 
@@ -119,7 +122,7 @@ record NodeLine(
                         offer == null ? "-" : offer.shard + ">" + offer.target)
                 + (fit ? "" : " unfit") + " format=" + format + (doubts.isEmpty() ? "" : " doubts=" + text(doubts))
                 + (clientUrl == null ? "" : " clients=" + clientUrl)
-                + (phase == Phase.SERVING ? "" : " phase=" + phase);
+                + (phase == Phase.SERVING ? "" : " phase=" + phase) + (takesParts ? " parts=1" : "");
     }
 
     /** The number of a line's heartbeat; 0 if the line has none. */

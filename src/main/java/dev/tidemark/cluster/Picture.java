@@ -21,8 +21,9 @@ record Picture(
         Set<Integer> here,
         Map<String, Integer> formats,
         Map<Integer, NodeLine> lines,
-        List<NodeLine> sleepers) {
-    static final Picture EMPTY = new Picture(List.of(), Set.of(), Map.of(), Map.of(), List.of());
+        List<NodeLine> sleepers,
+        boolean allTakeParts) {
+    static final Picture EMPTY = new Picture(List.of(), Set.of(), Map.of(), Map.of(), List.of(), false);
 
     static Picture of(String me, String ownUrl, Set<Integer> here, Owners owners, Members members) {
         String[] urls = new String[owners.count()];
@@ -42,7 +43,8 @@ record Picture(
                 Set.copyOf(here),
                 formats,
                 lines,
-                List.copyOf(members.sleepers().values()));
+                List.copyOf(members.sleepers().values()),
+                members.present().values().stream().allMatch(NodeLine::takesParts));
     }
 
     boolean takesCalls(int shard) {

@@ -45,7 +45,8 @@ final class Admission {
     /** An allowed page may send any header: those of tracing, and the attributes of a CloudEvent, have free names. */
     private static final Pattern HEADER_NAME = Pattern.compile("[\\w!#$%&'*+.^`|~-]+");
 
-    private static final String EXPOSED_HEADERS = "Retry-After, Producer-Expected-Seq, Event-Id, Event-At, Event-Time";
+    private static final String EXPOSED_HEADERS =
+            "Retry-After, Producer-Expected-Seq, Event-Id, Event-At, Event-Time, Tidemark-Parts";
 
     private static final CharSequence FETCH_SITE = HttpHeaders.createOptimized("sec-fetch-site");
     /** Header that tells what a browser will do with the answer. */

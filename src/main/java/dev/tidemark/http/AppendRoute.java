@@ -103,6 +103,9 @@ final class AppendRoute {
 
     private void answer(Exchange exchange, AppendResult stored, boolean ids, long beganNs) {
         (stored.ack().equals("live") ? figures.liveAcks : figures.archivedAcks).add(clock.monotonicNs() - beganNs);
+        if (exchange.request.headers().contains(RequestHeader.PRODUCER_ID)) {
+            ManyRoute.announceParts(exchange, backend);
+        }
         int status = stored.duplicate() ? 200 : 201;
         exchange.json(stored.complete() ? status : 202, json(stored, ids));
     }

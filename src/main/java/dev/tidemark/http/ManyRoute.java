@@ -2,6 +2,7 @@ package dev.tidemark.http;
 
 import dev.tidemark.access.Caller;
 import dev.tidemark.access.Right;
+import dev.tidemark.backend.Backend;
 import dev.tidemark.event.Limits;
 import dev.tidemark.event.id.Problem;
 import dev.tidemark.http.exchange.Exchange;
@@ -10,31 +11,35 @@ import dev.tidemark.http.exchange.ProblemJson;
 import dev.tidemark.http.exchange.RequestHeader;
 import dev.tidemark.http.json.JsonOut;
 import dev.tidemark.ingest.LifeOptions;
-import dev.tidemark.ingest.ManyAppends;
 import dev.tidemark.ingest.ManyRequest;
 import dev.tidemark.ingest.PartOutcome;
 import dev.tidemark.ingest.ProducerHeaders;
 import dev.tidemark.runtime.Clock;
+import dev.tidemark.runtime.EventLoop;
+import dev.tidemark.runtime.VertxLoops;
+import io.vertx.core.Vertx;
 import io.vertx.core.http.HttpHeaders;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Objects;
 
-/** {@code POST /v1/events}: appends to many streams. Success means that all parts are stored, because many senders look only at the status. */
+/** {@code POST /v1/events}: appends to many streams. Status 200 or 201 means that all parts are stored, because many senders look only at the status. */
 final class ManyRoute {
     static final String PATH = "/v1/events";
 
-    private static final List<String> PARAMETERS = List.of("late", "finish_after_idle", "expire_after");
+    private static final List<String> PARAMETERS = List.of("ids", "late", "finish_after_idle", "expire_after");
     private static final List<String> CONDITIONS = List.of("If-Match", "If-None-Match");
+    private static final CharSequence TAKES_PARTS = HttpHeaders.createOptimized("tidemark-parts");
     /** Usual size of a part in the response. */
     private static final int PART_BYTES = 180;
 
-    private final ManyAppends appends;
+    private final Backend backend;
     private final Limits limits;
     private final HttpFigures figures;
     private final Clock clock;
 
-    ManyRoute(ManyAppends appends, Limits limits, HttpFigures figures, Clock clock) {
-        this.appends = appends;
+    ManyRoute(Backend backend, Limits limits, HttpFigures figures, Clock clock) {
+        this.backend = backend;
         this.limits = limits;
         this.figures = figures;
         this.clock = clock;
@@ -44,6 +49,7 @@ final class ManyRoute {
         Caller caller = writer(exchange);
         Parameters parameters = Parameters.of(exchange.target.query(), PARAMETERS);
         boolean rescueLate = parameters.choice("late", "", "rescue").equals("rescue");
+        boolean ids = parameters.flag("ids", false);
         LifeOptions life = LifeOptions.of(parameters::text);
         for (String condition : CONDITIONS) {
             if (exchange.request.headers().contains(condition)) {
@@ -61,6 +67,7 @@ final class ManyRoute {
                 limits.bodyBytesMax(),
                 (body, share) -> append(
                         exchange,
+                        ids,
                         new ManyRequest(
                                 contentType,
                                 contentEncoding,
@@ -86,19 +93,35 @@ final class ManyRoute {
         return caller;
     }
 
-    private void append(Exchange exchange, ManyRequest request) {
+    private void append(Exchange exchange, boolean ids, ManyRequest request) {
         long beganNs = clock.monotonicNs();
-        exchange.onResult(appends.append(request), ended -> {
+        if (ManyRequest.isShared(request.contentType())) {
+            EventLoop loop = VertxLoops.of(Objects.requireNonNull(Vertx.currentContext()));
+            exchange.on(backend.many().appendShared(request, loop), outcomes -> {
+                announceParts(exchange, backend);
+                answer(exchange, outcomes, ids, true, beganNs);
+            });
+            return;
+        }
+        exchange.onResult(backend.many().append(request), ended -> {
             exchange.body.release();
             if (ended.succeeded()) {
-                exchange.guard(() -> answer(exchange, ended.result(), beganNs));
+                exchange.guard(() -> answer(exchange, ended.result(), ids, false, beganNs));
             } else {
                 exchange.refuse(ended.cause());
             }
         });
     }
 
-    private void answer(Exchange exchange, List<PartOutcome> outcomes, long beganNs) {
+    /** Tells a client that its appends may share requests, if every node takes these. */
+    static void announceParts(Exchange exchange, Backend backend) {
+        Backend.Spreading cluster = backend.spreading();
+        if (cluster == null || cluster.shards().allTakeParts()) {
+            exchange.response.headers().set(TAKES_PARTS, "1");
+        }
+    }
+
+    private void answer(Exchange exchange, List<PartOutcome> outcomes, boolean ids, boolean shared, long beganNs) {
         List<PartOutcome.Failed> failed = new ArrayList<>();
         boolean allDuplicates = true;
         for (PartOutcome outcome : outcomes) {
@@ -109,24 +132,24 @@ final class ManyRoute {
             }
         }
         JsonOut json = new JsonOut(PART_BYTES * outcomes.size());
-        if (failed.isEmpty()) {
+        if (failed.isEmpty() || shared) {
             figures.liveAcks.add(clock.monotonicNs() - beganNs);
             exchange.json(
-                    allDuplicates ? 200 : 201,
-                    streams(outcomes, json.ascii("{\"streams\":")).ascii("}"));
+                    !failed.isEmpty() ? 207 : allDuplicates ? 200 : 201,
+                    streams(outcomes, ids, json.ascii("{\"streams\":")).ascii("}"));
         } else {
-            exchange.refuse(summary(failed, outcomes.size()).with("streams", streams(outcomes, json)));
+            exchange.refuse(summary(failed, outcomes.size()).with("streams", streams(outcomes, ids, json)));
         }
     }
 
-    private static JsonOut streams(List<PartOutcome> outcomes, JsonOut json) {
+    private static JsonOut streams(List<PartOutcome> outcomes, boolean ids, JsonOut json) {
         String separator = "[";
         for (PartOutcome outcome : outcomes) {
             json.ascii(separator);
             if (outcome instanceof PartOutcome.Stored stored) {
-                AppendRoute.write(stored.result(), false, json);
+                AppendRoute.write(stored.result(), ids, json);
             } else if (outcome instanceof PartOutcome.Failed failed) {
-                json.ascii("{\"stream\":").string(failed.stream().value());
+                json.ascii("{\"stream\":").string(failed.stream());
                 json.ascii(",\"problem\":")
                         .value(ProblemJson.of(failed.problem()).object())
                         .ascii("}");

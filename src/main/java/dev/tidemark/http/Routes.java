@@ -71,11 +71,7 @@ final class Routes {
         StreamRoutes streams = new StreamRoutes(backend, members);
         HealthRoutes server = new HealthRoutes(vertx, backend.health(), files);
         ofStream(APPEND, Right.WRITE, "/events", append::handle, HttpMethod.POST);
-        at(
-                "append_many",
-                ManyRoute.PATH,
-                new ManyRoute(backend.many(), limits, figures, clock)::handle,
-                HttpMethod.POST);
+        at("append_many", ManyRoute.PATH, new ManyRoute(backend, limits, figures, clock)::handle, HttpMethod.POST);
         ofStream(TAIL, Right.READ, "/tail", compressed(read::tail), HttpMethod.GET, HttpMethod.HEAD);
         ofStream("read", Right.READ, "/events", compressed(read::range), HttpMethod.GET, HttpMethod.HEAD);
         at("subscribe", STREAM + "/subscribe", follow::webSocket, HttpMethod.GET);

@@ -31,4 +31,18 @@ public record AppendResult(
     public AppendResult {
         ids = List.copyOf(ids);
     }
+
+    /** The same result, with advice before any that it has. */
+    AppendResult hinting(String advice) {
+        return new AppendResult(
+                stream,
+                ids,
+                count,
+                cursor,
+                duplicate,
+                ack,
+                complete,
+                hint == null ? advice : advice + "; " + hint,
+                finished);
+    }
 }

@@ -1,6 +1,7 @@
 package dev.tidemark.ingest;
 
 import dev.tidemark.event.BodyHash;
+import dev.tidemark.event.ContentType;
 import dev.tidemark.event.Limits;
 import dev.tidemark.event.NewEvent;
 import dev.tidemark.event.Producer;
@@ -14,6 +15,7 @@ import dev.tidemark.ingest.body.Gunzip;
 import dev.tidemark.ingest.body.StreamLines;
 import dev.tidemark.runtime.CallerContext;
 import dev.tidemark.runtime.Clock;
+import dev.tidemark.runtime.EventLoop;
 import dev.tidemark.runtime.Workers;
 import io.vertx.core.Future;
 import java.nio.ByteBuffer;
@@ -35,8 +37,11 @@ import org.jspecify.annotations.Nullable;
 public final class ManyAppends {
     /** Heap that a part takes besides its events: its way to the keeper, and its share of the response. */
     private static final int PART_OVERHEAD_BYTES = 600;
+    /** The format that takes longest to parse. Any shared part may have it. */
+    private static final BodyFormat COSTLIEST = new BodyFormat(BodyFormat.Form.ENVELOPES, ContentType.JSON);
 
     private final Function<Part, Future<AppendResult>> store;
+    private final Limits limits;
     private final BodyParser parser;
     private final BodyReading bodies;
     private final CallerContext callers;
@@ -51,6 +56,7 @@ public final class ManyAppends {
             CallerContext callers,
             Clock clock) {
         this.store = store;
+        this.limits = limits;
         this.parser = new BodyParser(limits);
         this.bodies = new BodyReading(limits, workers);
         this.callers = callers;
@@ -81,6 +87,45 @@ public final class ManyAppends {
             return Future.failedFuture(BodyReading.storedNothing(e));
         } catch (RuntimeException e) {
             return Future.failedFuture(e);
+        }
+    }
+
+    /**
+     * Appends {@link SharedParts}, and completes as {@link #append} does. Parts that stand still may outlast the result, so this method
+     * releases the request's share of memory itself.
+     *
+     * @param loop the caller's
+     */
+    public Future<List<PartOutcome>> appendShared(ManyRequest request, EventLoop loop) {
+        Consumer<StreamName> mustWrite = request.mustWrite();
+        BooleanSupplier abandoned = request.abandoned();
+        BodyMemory.Share share = request.share();
+        return readShared(request)
+                .compose(shared -> {
+                    PartsUnderWay parts =
+                            new PartsUnderWay(shared.permitted(mustWrite), store, abandoned, callers, clock, underWay);
+                    parts.run().onComplete(ended -> share.release());
+                    return parts.untilStill(loop).map(shared::outcomes);
+                })
+                .onFailure(refused -> share.release());
+    }
+
+    private Future<SharedParts> readShared(ManyRequest request) {
+        try {
+            if (!request.producer().equals(ProducerHeaders.NONE)) {
+                throw Problem.badParameter(
+                        request.producer().key() == null ? ProducerHeaders.ID : ProducerHeaders.KEY,
+                        "parts take no producer or key from headers; give each head its 'producer', 'epoch' and 'seq'");
+            }
+            boolean packed = Gunzip.isPacked(request.contentEncoding());
+            long time = BodyReading.claimedTime(request.eventTime());
+            Function<byte[], SharedParts> parse = body -> new SharedParts(body, time, request, limits);
+            byte[] small = BodyReading.smallBody(COSTLIEST, packed, request.body());
+            return small != null
+                    ? Future.succeededFuture(parse.apply(small))
+                    : callers.here(bodies.onWorker(parse, packed, request.body(), request.share()));
+        } catch (RuntimeException e) {
+            return Future.failedFuture(e instanceof Problem problem ? BodyReading.storedNothing(problem) : e);
         }
     }
 
@@ -117,13 +162,19 @@ public final class ManyAppends {
                     ? null
                     : new ProducerRequest(producer, hashes.of(events), request.connection());
             parts.add(new Part(lines.stream(), AppendRequest.WHOLE, events, once, request.connection(), lifetimes));
-            bytes += PART_OVERHEAD_BYTES;
-            for (NewEvent event : events) {
-                bytes += event.payload().length + StreamWriter.EVENT_OVERHEAD_BYTES;
-            }
+            bytes += heapBytes(events);
         }
         request.share().need(bytes);
         return parts;
+    }
+
+    /** The heap that a part with these events takes. */
+    static long heapBytes(List<NewEvent> events) {
+        long bytes = PART_OVERHEAD_BYTES;
+        for (NewEvent event : events) {
+            bytes += event.payload().length + StreamWriter.EVENT_OVERHEAD_BYTES;
+        }
+        return bytes;
     }
 
     private Future<List<PartOutcome>> begin(

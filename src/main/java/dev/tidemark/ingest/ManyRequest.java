@@ -2,6 +2,7 @@ package dev.tidemark.ingest;
 
 import dev.tidemark.event.id.StreamName;
 import dev.tidemark.event.settings.Setting;
+import dev.tidemark.ingest.body.FramedPart;
 import io.vertx.core.buffer.Buffer;
 import java.util.Map;
 import java.util.function.BooleanSupplier;
@@ -26,4 +27,10 @@ public record ManyRequest(
         String connection,
         Map<Setting, ?> lifetimes,
         Consumer<StreamName> mustWrite,
-        BooleanSupplier abandoned) {}
+        BooleanSupplier abandoned) {
+
+    /** True if a {@code Content-Type} header is that of {@link ManyAppends#appendShared}. */
+    public static boolean isShared(@Nullable String contentType) {
+        return FramedPart.isType(contentType);
+    }
+}

@@ -8,7 +8,7 @@ public sealed interface PartOutcome {
     record Stored(AppendResult result) implements PartOutcome {}
 
     /** @param problem always has the field {@code stored} */
-    record Failed(StreamName stream, Problem problem) implements PartOutcome {
+    record Failed(String stream, Problem problem) implements PartOutcome {
         /** Adds {@code stored} where the failure doesn't say. Only a refusal proves that nothing was stored. */
         static Failed of(StreamName stream, Throwable failure) {
             Problem problem = failure instanceof Problem known
@@ -16,13 +16,13 @@ public sealed interface PartOutcome {
                     : new Problem(Problem.Kind.INTERNAL, "the server failed to handle this; its log says why")
                             .causedBy(failure);
             if (problem.fields().containsKey("stored")) {
-                return new Failed(stream, problem);
+                return new Failed(stream.value(), problem);
             }
             Problem.Stored stored = switch (problem.kind()) {
                 case INTERNAL, DAMAGED, UNAVAILABLE, CLOCK -> Problem.Stored.UNKNOWN;
                 default -> Problem.Stored.NO;
             };
-            return new Failed(stream, problem.with("stored", stored.text()));
+            return new Failed(stream.value(), problem.with("stored", stored.text()));
         }
 
         public boolean storedNothing() {

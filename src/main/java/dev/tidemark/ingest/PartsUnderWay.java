@@ -3,6 +3,7 @@ package dev.tidemark.ingest;
 import dev.tidemark.event.id.Problem;
 import dev.tidemark.runtime.CallerContext;
 import dev.tidemark.runtime.Clock;
+import dev.tidemark.runtime.EventLoop;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
 import java.util.Arrays;
@@ -10,6 +11,7 @@ import java.util.List;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.BooleanSupplier;
 import java.util.function.Function;
+import java.util.stream.IntStream;
 
 /**
  * Runs the parts of one request side by side. Parts that begin in one turn of the event loop share a write to Redis, and so an fsync. Owned
@@ -23,6 +25,10 @@ final class PartsUnderWay {
     static final int UNDER_WAY_MIN = 8;
     /** Time after which no further part begins. */
     static final long BEGIN_MS_MAX = 10_000;
+    /** Time without an ended part after which the open ones stand still. */
+    static final long STILL_MS = 500;
+    /** That time is counted in looks, so that one pause of this process doesn't use it up. */
+    private static final int LOOKS = 5;
 
     private final List<Part> parts;
     private final Function<Part, Future<AppendResult>> store;
@@ -38,6 +44,8 @@ final class PartsUnderWay {
 
     private int begun;
     private int ended;
+    private int looksSinceAnEnd;
+    private Runnable cancelLook = () -> {};
     /** True within {@link #goOn}. A part may end at once, and a thousand of these would overflow the stack. */
     private boolean beginning;
 
@@ -62,6 +70,39 @@ final class PartsUnderWay {
     Future<List<PartOutcome>> run() {
         goOn();
         return all.future();
+    }
+
+    /**
+     * The outcomes after {@link #run}, without waiting for parts that stand still, so that an unreachable shard doesn't hold up the others.
+     * Such parts are reported as failed, and may yet be stored. Only a producer can retry that safely.
+     */
+    Future<List<PartOutcome>> untilStill(EventLoop loop) {
+        if (ended == parts.size() || parts.stream().anyMatch(part -> part.once() == null)) {
+            return all.future();
+        }
+        Promise<List<PartOutcome>> early = Promise.promise();
+        lookLater(loop, early);
+        all.future().onSuccess(whole -> {
+            cancelLook.run();
+            early.tryComplete(whole);
+        });
+        return early.future();
+    }
+
+    private void lookLater(EventLoop loop, Promise<List<PartOutcome>> early) {
+        cancelLook = loop.schedule(STILL_MS / LOOKS, () -> {
+            if (++looksSinceAnEnd < LOOKS) {
+                lookLater(loop, early);
+                return;
+            }
+            Problem slow = Problem.unavailable(
+                    Problem.Stored.UNKNOWN,
+                    "the append is too slow for a shared request; send it again to /v1/streams/{stream}/events");
+            early.tryComplete(IntStream.range(0, parts.size())
+                    .mapToObj(
+                            i -> outcomes[i] != null ? outcomes[i] : PartOutcome.Failed.of(parts.get(i).stream(), slow))
+                    .toList());
+        });
     }
 
     private void goOn() {
@@ -108,6 +149,7 @@ final class PartsUnderWay {
     private void end(int index, PartOutcome outcome) {
         outcomes[index] = outcome;
         ended++;
+        looksSinceAnEnd = 0;
         ofAll.decrementAndGet();
         goOn();
     }

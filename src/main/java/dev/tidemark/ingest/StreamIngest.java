@@ -162,7 +162,7 @@ public final class StreamIngest implements Ingest {
     }
 
     /** Hash of everything that a request says: format and type, claimed time, finish, and unpacked body. */
-    private static BodyHash hash(BodyFormat format, long time, @Nullable String finish, byte[] body) {
+    static BodyHash hash(BodyFormat format, long time, @Nullable String finish, byte[] body) {
         byte[] form = (format.form().name() + " " + format.type() + (format.split() ? " split" : "")
                         + (finish == null ? "" : " finish " + finish))
                 .getBytes(StandardCharsets.UTF_8);

@@ -1,6 +1,7 @@
 package dev.tidemark.cluster;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNotNull;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -367,6 +368,16 @@ class NodeTest {
         cluster.nodes.get(2).kill();
         cluster.pass(3_000);
         newer.requireFormat(2);
+    }
+
+    @Test
+    void partsAreAnnouncedOnceNoOlderNodeLives() {
+        cluster.redis.written = line -> line.contains("//n3 ") ? line.replace(" parts=1", "") : line;
+        start(3);
+        assertFalse(cluster.nodes.get(0).node.allTakeParts());
+        cluster.nodes.get(2).kill();
+        cluster.pass(90_000);
+        assertTrue(cluster.nodes.get(0).node.allTakeParts());
     }
 
     @Test

@@ -19,6 +19,11 @@ final class SettableShards implements ShardMap {
     }
 
     @Override
+    public boolean allTakeParts() {
+        return true;
+    }
+
+    @Override
     public boolean takesCalls(int shard) {
         return takesCalls;
     }

@@ -77,6 +77,88 @@ class ManyAppendsIT {
         assertTrue(api.get("/metrics").text().contains("route=\"append_many\""));
     }
 
+    private static String part(String stream, int seq, String lines) {
+        return JsonObject.of(
+                        "stream",
+                        stream,
+                        "producer",
+                        "p",
+                        "epoch",
+                        0,
+                        "seq",
+                        seq,
+                        "content_type",
+                        "application/x-ndjson",
+                        "bytes",
+                        lines.length())
+                + "\n" + lines + "\n";
+    }
+
+    private HttpRequest.Builder shared(String... parts) {
+        return api.request("/v1/events?ids=true")
+                .header("Content-Type", "application/vnd.tidemark.parts")
+                .POST(HttpRequest.BodyPublishers.ofString(String.join("", parts)));
+    }
+
+    private Api.Answer alone(String stream, int seq, String lines) {
+        return api.send(api.request(Api.stream(stream) + "/events?ids=true")
+                .headers(
+                        "Content-Type",
+                        "application/x-ndjson",
+                        "Producer-Id",
+                        "p",
+                        "Producer-Epoch",
+                        "0",
+                        "Producer-Seq",
+                        "" + seq)
+                .POST(HttpRequest.BodyPublishers.ofString(lines)));
+    }
+
+    @Test
+    @Smoke
+    void aRetryMayTakeEitherRoute() {
+        assertEquals(201, api.put("either", "{\"stripes\":4}").status());
+        Api.Answer first = alone("either", 0, "1\n2");
+        assertEquals(List.of("1"), first.response().headers().allValues("Tidemark-Parts"));
+        assertEquals(
+                first.json().getJsonArray("ids"),
+                parts(200, api.send(shared(part("either", 0, "1\n2")))).get(0).getJsonArray("ids"));
+        JsonObject second = parts(201, api.send(shared(part("either", 1, "3")))).get(0);
+        assertEquals(second.getString("last"), alone("either", 1, "3").json().getString("last"));
+        assertEquals(List.of("1", "2", "3"), payloads("either"));
+    }
+
+    @Test
+    void aSharedPartFailsAloneAndBrokenFramingStoresNothing() {
+        parts(201, api.send(api.many("", List.of("{\"stream\":\"p/over\",\"finish\":\"done\"}"))));
+        assertEquals(400, api.send(shared(part("p/good", 0, "0"), "{}\n")).status());
+        assertEquals(
+                400,
+                api.send(shared(part("p/good", 0, "0")).header("Idempotency-Key", "k"))
+                        .status());
+        assertEquals(
+                413,
+                api.send(shared(part("p/good", 0, "0"), part("p/many", 0, "1\n".repeat(10_000))))
+                        .status());
+        Api.Answer answer = api.send(shared(
+                part("", 0, "1"),
+                part("p/bad", 0, "{"),
+                part("p/good", 0, "1"),
+                part("p/seq", -1, "1"),
+                part("p/large", 0, ("1".repeat(1 << 19) + "\n").repeat(4)),
+                part("p/over", 0, "1")));
+        assertEquals(
+                List.of("400 no", "400 no", "stored", "400 no", "413 no", "409 no"),
+                parts(207, answer).stream()
+                        .map(part -> part.getJsonObject("problem"))
+                        .map(problem -> problem == null
+                                ? "stored"
+                                : problem.getInteger("status") + " " + problem.getString("stored"))
+                        .toList());
+        assertEquals(List.of("1"), payloads("p/good"));
+        parts(207, api.send(shared(part("p/bad", 0, ""))));
+    }
+
     @Test
     void oneFinishedStreamFailsAlone() {
         parts(201, api.send(api.many("", List.of("{\"stream\":\"f/42\",\"finish\":\"done\"}"))));

@@ -8,12 +8,16 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import dev.tidemark.event.BodyHash;
 import dev.tidemark.event.Limits;
 import dev.tidemark.event.id.Problem;
+import dev.tidemark.ingest.body.FramedPart;
 import dev.tidemark.runtime.Clock;
+import dev.tidemark.runtime.EventLoop;
 import dev.tidemark.runtime.Workers;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
 import io.vertx.core.buffer.Buffer;
+import java.util.ArrayDeque;
 import java.util.ArrayList;
+import java.util.Deque;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.Callable;
@@ -64,8 +68,12 @@ class ManyAppendsTest {
             new ManyAppends(part -> store.apply(part), Limits.DEFAULT, atOnce, Promise::promise, clock);
 
     private Future<List<PartOutcome>> append(ProducerHeaders producer, String body) {
-        return appends.append(new ManyRequest(
-                "application/vnd.tidemark.events+ndjson",
+        return appends.append(request("application/vnd.tidemark.events+ndjson", producer, body));
+    }
+
+    private ManyRequest request(String type, ProducerHeaders producer, String body) {
+        return new ManyRequest(
+                type,
                 null,
                 null,
                 Buffer.buffer(body),
@@ -75,7 +83,7 @@ class ManyAppendsTest {
                 "client#1",
                 Map.of(),
                 name -> {},
-                () -> abandoned));
+                () -> abandoned);
     }
 
     private static String streams(int count) {
@@ -107,6 +115,38 @@ class ManyAppendsTest {
                         failure(all.result().get(0)),
                         failure(all.result().get(1)),
                         failure(all.result().get(5))));
+    }
+
+    @Test
+    void aSharedPartThatStandsStillIsLeftBehindAndKeepsItsMemory() {
+        Deque<Runnable> timers = new ArrayDeque<>();
+        EventLoop loop = new EventLoop() {
+            @Override
+            public void post(Runnable task) {
+                timers.add(task);
+            }
+
+            @Override
+            public Runnable schedule(long delayMs, Runnable task) {
+                nowNs += delayMs * 1_000_000;
+                post(task);
+                return () -> timers.remove(task);
+            }
+        };
+        String part = "{\"stream\":\"%s\",\"producer\":\"p\",\"epoch\":0,\"seq\":3,\"bytes\":1}\n1\n";
+        Future<List<PartOutcome>> all = appends.appendShared(
+                request(FramedPart.TYPE, ProducerHeaders.NONE, part.formatted("a") + part.formatted("b")), loop);
+        ends.get(1).fail(FINISHED);
+        while (!all.isComplete()) {
+            timers.remove().run();
+        }
+        assertEquals(PartsUnderWay.STILL_MS * 1_000_000, nowNs);
+        assertEquals(
+                List.of("a UNAVAILABLE unknown", "b FINISHED no"),
+                all.result().stream().map(ManyAppendsTest::failure).toList());
+        assertTrue(memory.held() > 0);
+        ends.get(0).fail(FINISHED);
+        assertEquals(0, memory.held());
     }
 
     @Test

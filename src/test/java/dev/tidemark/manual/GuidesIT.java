@@ -62,7 +62,7 @@ class GuidesIT {
     @Test
     void theTutorialAndThePagesThatUseItsServer() throws IOException {
         need(Program.CURL, Program.JQ);
-        follow("docs/tutorial.md", "README.md", "docs/http.md", "docs/groups.md");
+        follow("docs/tutorial.md", "README.md", "docs/http.md", "docs/shared-requests.md", "docs/groups.md");
         follow("docs/workers.md", "docs/logs.md", "docs/retention.md");
     }
 

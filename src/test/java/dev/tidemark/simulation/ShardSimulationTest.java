@@ -36,6 +36,7 @@ class ShardSimulationTest {
                 "steps with a folder and a row",
                 "duplicates",
                 "duplicate parts",
+                "shared requests",
                 "stale sequences",
                 "renewals",
                 "filtered reads",

@@ -17,9 +17,13 @@ import dev.tidemark.ingest.ManyRequest;
 import dev.tidemark.ingest.PartOutcome;
 import dev.tidemark.ingest.ProducerHeaders;
 import dev.tidemark.ingest.ReadyEvents;
+import dev.tidemark.ingest.body.FramedPart;
+import dev.tidemark.runtime.VertxLoops;
 import dev.tidemark.simulation.machine.World;
 import io.vertx.core.Future;
+import io.vertx.core.Vertx;
 import io.vertx.core.buffer.Buffer;
+import io.vertx.core.json.JsonObject;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -145,10 +149,14 @@ final class Writers {
     /** Sends a new request, or repeats the last one of a producer. */
     @CanIgnoreReturnValue
     Future<?> append(History stream) {
+        return send(next(stream));
+    }
+
+    private Request next(History stream) {
         Request last = repeatable.get(stream.kind);
         boolean isRemembered = last != null && isRemembered(last, stream);
         if (isRemembered && (!last.isAcknowledged || world.oneIn(5))) {
-            return send(last);
+            return last;
         }
         Request request = newRequest(stream, stream.kind == StreamKind.QUIET ? 1 : 1 + world.random.nextInt(4));
         if (world.oneIn(2)) {
@@ -163,7 +171,7 @@ final class Writers {
                 withKeys.add(request);
             }
         }
-        return send(request);
+        return request;
     }
 
     /** A new request with an idempotency key. Each call sends it. */
@@ -240,12 +248,16 @@ final class Writers {
 
     /** Sends a new request for some of the streams, or repeats some parts of the last one. */
     void appendMany(List<History> streams) {
+        if (world.oneIn(2)) {
+            share(streams);
+            return;
+        }
         List<Request> again = lastParts.stream()
                 .filter(part -> streams.contains(part.stream) && isRemembered(part, part.stream))
                 .filter(part -> !part.isAcknowledged || world.oneIn(5))
                 .toList();
         if (!again.isEmpty()) {
-            sendMany(again);
+            sendMany(again, false);
             return;
         }
         ProducerHeaders producer =
@@ -257,18 +269,62 @@ final class Writers {
         parts.forEach(part -> part.producer = producer);
         lastParts = producer.equals(ProducerHeaders.NONE) ? List.of() : parts;
         if (!parts.isEmpty()) {
-            sendMany(parts);
+            sendMany(parts, false);
         }
     }
 
-    private void sendMany(List<Request> parts) {
-        ProducerHeaders producer = parts.get(0).producer;
+    /** Lets the next requests of some streams share one, so that producers and their retries change between the routes. */
+    private void share(List<History> streams) {
+        List<Request> parts = new ArrayList<>();
+        for (History stream : streams) {
+            if (world.oneIn(2)) {
+                Request request = next(stream);
+                if (request.producer.key() == null && request.eventTime == null && request.finish == null) {
+                    parts.add(request);
+                } else {
+                    var unused = send(request);
+                }
+            }
+        }
+        if (!parts.isEmpty()) {
+            world.count("shared requests");
+            sendMany(parts, true);
+        }
+    }
+
+    private static Buffer framed(List<Request> parts) {
+        Buffer body = Buffer.buffer();
+        for (Request part : parts) {
+            Buffer lines = lines(part);
+            JsonObject head = JsonObject.of(
+                    "stream",
+                    part.stream.kind.stream.value(),
+                    "content_type",
+                    "application/x-ndjson",
+                    "bytes",
+                    lines.length());
+            if (part.producer.id() != null) {
+                head.put("producer", part.producer.id()).put("epoch", 0).put("seq", Long.valueOf(part.producer.seq()));
+            }
+            body.appendString(head + "\n").appendBuffer(lines).appendString("\n");
+        }
+        return body;
+    }
+
+    private static Buffer lines(Request request) {
+        Buffer lines = Buffer.buffer();
+        request.events.forEach(event -> lines.appendBytes(event.payload).appendString("\n"));
+        return lines;
+    }
+
+    private void sendMany(List<Request> parts, boolean shared) {
+        ProducerHeaders producer = shared ? ProducerHeaders.NONE : parts.get(0).producer;
         parts.forEach(Writers::attempt);
         ManyRequest request = new ManyRequest(
-                "application/vnd.tidemark.events+ndjson",
+                shared ? FramedPart.TYPE : "application/vnd.tidemark.events+ndjson",
                 null,
                 null,
-                envelopes(parts),
+                shared ? framed(parts) : envelopes(parts),
                 bodies.share(() -> {}),
                 true,
                 producer,
@@ -281,7 +337,11 @@ final class Writers {
                         .map(part -> part.events.get(0).number + " to " + part.stream.id)
                         .toList() + (producer.equals(ProducerHeaders.NONE) ? "" : ", once");
         long sentMs = world.time.elapsedMs();
-        site.send(what, backend -> backend.many().append(request))
+        site.send(
+                        what,
+                        backend -> shared
+                                ? backend.many().appendShared(request, VertxLoops.of(Vertx.currentContext()))
+                                : backend.many().append(request))
                 .onComplete(done -> parts.forEach(part -> part.events.forEach(event -> event.attemptsUnderWay--)))
                 .onSuccess(outcomes -> {
                     for (int i = 0; i < parts.size(); i++) {
@@ -348,8 +408,7 @@ final class Writers {
 
     private Future<?> send(Request request) {
         attempt(request);
-        Buffer body = Buffer.buffer();
-        request.events.forEach(event -> body.appendBytes(event.payload).appendString("\n"));
+        Buffer body = lines(request);
         StreamKind kind = request.stream.kind;
         String connection = "client#" + world.random.nextInt(9);
         int member = request.member >= 0 ? request.member : request.producer.memberAmong(kind.members(), connection);
