@@ -2,25 +2,30 @@
 
 from __future__ import annotations
 
+import asyncio
 import ssl
-from collections.abc import AsyncGenerator, Callable, Coroutine, Iterable
-from contextlib import aclosing
-from typing import TYPE_CHECKING, Any
+from collections.abc import AsyncGenerator, Awaitable, Callable, Coroutine, Iterable
+from typing import TYPE_CHECKING, Any, TypeVar
 
 from . import _reader
-from ._connection import Connection, Token
+from ._append import Append, AppendOptions, WriteOptions
+from ._endpoint import Endpoint, Token
+from ._iterators import Resumable
+from ._loops import Loops
 from ._many import Events, ManyOptions, Parts
-from ._reader import Batch, FollowOptions, OnFinish, OnGap, ReadOptions, deliver
+from ._reader import FollowOptions, OnFinish, OnGap, ReadOptions, deliver
 from ._values import Appended, Event, Stream, Tail
-from ._worker import ConsumeOptions, Worker
-from ._writer import Append, AppendOptions, WriteOptions, Writer
+from ._wire import check_options
+from ._worker import ConsumeOptions
 
 if TYPE_CHECKING:
     from typing_extensions import Self, Unpack
 
+T = TypeVar("T")
+
 
 class AsyncClient:
-    """The calls of `Client`, for one event loop.
+    """The calls of `Client`, for asyncio. Each event loop gets its own connections.
 
     Appends and the finish of a stream are stored in the order of the calls, whenever they are awaited.
     """
@@ -32,9 +37,10 @@ class AsyncClient:
         token: Token = None,
         retry_for: float = 60,
         verify: ssl.SSLContext | bool = True,
+        timeout: float | None = None,
+        share_requests: bool = True,
     ) -> None:
-        self._connection = Connection(url, token, retry_for, verify)
-        self._writer = Writer(self._connection)
+        self._loops = Loops(Endpoint(url, token, retry_for, verify, timeout, share_requests))
 
     def append(self, stream: str, value: object, **options: Unpack[AppendOptions]) -> Coroutine[Any, Any, Appended]:
         """Stores a JSON value or bytes as one event, once, however often the request is retried."""
@@ -44,14 +50,16 @@ class AsyncClient:
         self, stream: str, values: Iterable[object], **options: Unpack[AppendOptions]
     ) -> Coroutine[Any, Any, Appended]:
         """Stores events next to each other, all or none."""
-        return self._writer.store_in_turn(Append(stream, values, options))
+        call = Append(stream, values, options)
+        return _in_turn(lambda: self._loops.current().append(call))
 
     def append_many(self, events: Events, **options: Unpack[ManyOptions]) -> Coroutine[Any, Any, dict[str, Appended]]:
         """Stores values for up to 1,000 streams with one request. Each stream gets its values once, all or none.
 
         If some streams fail, the error has them in `failed`, and the others in `appended`.
         """
-        return self._writer.many.store_in_turn(Parts(events, options))
+        parts = Parts(events, options)
+        return _in_turn(lambda: self._loops.current().append_many(parts))
 
     def finish(
         self, stream: str, reason: str | None = None, **options: Unpack[WriteOptions]
@@ -61,19 +69,29 @@ class AsyncClient:
 
     async def tail(self, stream: str, n: int = 10, *, filter: str | None = None) -> Tail:
         """Returns the newest events, oldest first."""
-        return await _reader.tail(self._connection, stream, n, filter)
+        return await _reader.tail(self._loops.current().connection, stream, n, filter)
 
     def read(
         self, stream: str, *, on_gap: OnGap = None, on_finish: OnFinish = None, **options: Unpack[ReadOptions]
     ) -> AsyncGenerator[Event, None]:
         """Yields a range of events, oldest first. Without `on_gap`, a gap raises GapError."""
-        return _events(_reader.read(self._connection, stream, **options), on_gap, on_finish)
+        check_options(options, ReadOptions)
+        return Resumable(
+            self._loops,
+            lambda connection: _reader.read(connection, stream, **options),
+            lambda batch: deliver(batch, on_gap, on_finish),
+        )
 
     def follow(
         self, stream: str, *, on_gap: OnGap = None, on_finish: OnFinish = None, **options: Unpack[FollowOptions]
     ) -> AsyncGenerator[Event, None]:
         """Yields events as they come, until the stream is finished. Without `on_gap`, a gap raises GapError."""
-        return _events(_reader.follow(self._connection, stream, **options), on_gap, on_finish)
+        check_options(options, FollowOptions)
+        return Resumable(
+            self._loops,
+            lambda connection: _reader.follow(connection, stream, **options),
+            lambda batch: deliver(batch, on_gap, on_finish, options.get("stop")),
+        )
 
     async def consume(
         self, stream: str, group: str, handler: Callable[[Event], object], **options: Unpack[ConsumeOptions]
@@ -82,21 +100,27 @@ class AsyncClient:
 
         Returning acknowledges an event, and raising has it redelivered. A handler that isn't async runs on a thread.
         """
-        await Worker(self._connection, stream, group, handler, **options).run()
+        await self._loops.current().workers.consume(stream, group, handler, options)
 
-    async def streams(self, prefix: str | None = None) -> AsyncGenerator[Stream, None]:
+    def streams(self, prefix: str | None = None) -> AsyncGenerator[Stream, None]:
         """Yields the streams, sorted by name."""
-        async for page in _reader.streams(self._connection, prefix):
-            for stream in page:
-                yield stream
+        return Resumable(self._loops, lambda connection: _reader.streams(connection, prefix), lambda page: page)
+
+    async def settings(self, stream: str) -> dict[str, Any]:
+        """Returns the settings of a stream."""
+        return await self._loops.current().settings(stream)
+
+    async def configure(self, stream: str, /, **changes: object) -> dict[str, Any]:
+        """Changes some settings, and returns all. None resets one. Creates the stream if necessary."""
+        return await self._loops.current().configure(stream, changes)
 
     async def delete(self, stream: str) -> bool:
         """Deletes a stream with its groups. Returns False if the last try found none."""
-        return await self._writer.delete(stream)
+        return await self._loops.current().delete(stream)
 
     async def aclose(self) -> None:
-        """Waits for the appends under way, and closes the connections."""
-        await self._writer.close()
+        """Stops the workers, waits for the appends under way, and closes the connections."""
+        await self._loops.close()
 
     async def __aenter__(self) -> Self:
         return self
@@ -105,10 +129,15 @@ class AsyncClient:
         await self.aclose()
 
 
-async def _events(
-    batches: AsyncGenerator[Batch, None], on_gap: OnGap, on_finish: OnFinish
-) -> AsyncGenerator[Event, None]:
-    async with aclosing(batches):
-        async for batch in batches:
-            for event in deliver(batch, on_gap, on_finish):
-                yield event
+def _in_turn(begin: Callable[[], Awaitable[T]]) -> Coroutine[Any, Any, T]:
+    """Takes a place in the order now, if a loop runs. A plain coroutine would take it only when its task starts."""
+    try:
+        asyncio.get_running_loop()
+    except RuntimeError:
+        return _stored(begin)
+    outcome = begin()
+    return _stored(lambda: outcome)
+
+
+async def _stored(outcome: Callable[[], Awaitable[T]]) -> T:
+    return await outcome()

@@ -3,6 +3,8 @@
 import asyncio
 import inspect
 from collections.abc import Callable
+from concurrent.futures import Executor
+from contextvars import copy_context
 from typing import TypeVar
 
 T = TypeVar("T")
@@ -31,11 +33,13 @@ def call(function: Callable[..., object], *args: object) -> object:
         raise RuntimeError("the function raised StopIteration") from cause
 
 
-async def invoke(function: Callable[..., object], *args: object) -> object:
+async def invoke(function: Callable[..., object], *args: object, pool: Executor | None = None) -> object:
     """Runs a function of either kind. A plain one gets a thread, so that it can't block the event loop."""
     if inspect.iscoroutinefunction(function):
         return ran(await function(*args))
-    result = await to_its_end(asyncio.ensure_future(asyncio.to_thread(call, function, *args)))
+    context = copy_context()
+    running = asyncio.get_running_loop().run_in_executor(pool, lambda: context.run(call, function, *args))
+    result = await to_its_end(running)
     return ran(await result if inspect.isawaitable(result) else result)
 
 

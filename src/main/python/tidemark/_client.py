@@ -5,26 +5,32 @@ from __future__ import annotations
 import os
 import ssl
 from collections.abc import AsyncGenerator, Callable, Generator, Iterable
-from typing import TYPE_CHECKING
+from concurrent.futures import Future
+from contextlib import closing
+from typing import TYPE_CHECKING, Any
 
 from . import _reader
-from ._background import iterate, run, run_calling_back
-from ._connection import Connection, Token
+from ._append import Append, AppendOptions, WriteOptions
+from ._endpoint import Endpoint, Token
 from ._many import Events, ManyOptions, Parts
+from ._process import ProcessSession
 from ._reader import Batch, FollowOptions, OnFinish, OnGap, ReadOptions, deliver
+from ._runtime import Stop
+from ._threads import iterate, run
 from ._values import Appended, Event, Stream, Tail
-from ._worker import ConsumeOptions, Worker
-from ._writer import Append, AppendOptions, WriteOptions, Writer
+from ._worker import ConsumeOptions
+from ._writer import WAITING_BYTES_MAX
 
 if TYPE_CHECKING:
     from typing_extensions import Self, Unpack
 
 
 class Client:
-    """A client that threads and forked processes may share.
+    """A client that threads and processes may share. It runs no event loop.
 
     Without `url`, it uses TIDEMARK_URL and TIDEMARK_TOKEN. A function as `token` is called again after a 401.
     Calls are retried for `retry_for` seconds; `follow` and `consume` retry for ever.
+    `timeout` limits the seconds of a whole call, and `buffer_bytes` the events of `send` that wait.
     """
 
     def __init__(
@@ -34,14 +40,23 @@ class Client:
         token: Token = None,
         retry_for: float = 60,
         verify: ssl.SSLContext | bool = True,
+        timeout: float | None = None,
+        share_requests: bool = True,
+        buffer_bytes: int = 32 << 20,
     ) -> None:
-        self._connect: Callable[[], Writer] = lambda: Writer(Connection(url, token, retry_for, verify))
+        if not 0 < buffer_bytes <= WAITING_BYTES_MAX:
+            raise ValueError(f"buffer_bytes must be 1 to {WAITING_BYTES_MAX}")
+        self._options = Endpoint(url, token, retry_for, verify, timeout, share_requests), buffer_bytes
         # By process id: a forked child must share neither sockets nor the producer's name with its parent.
-        self._writers = {os.getpid(): self._connect()}
+        self._sessions = {os.getpid(): ProcessSession(*self._options)}
+
+    def __getstate__(self) -> dict[str, object]:
+        return vars(self) | {"_sessions": {}}
 
     @property
-    def _writer(self) -> Writer:
-        return self._writers.get(os.getpid()) or self._writers.setdefault(os.getpid(), self._connect())
+    def _session(self) -> ProcessSession:
+        pid = os.getpid()
+        return self._sessions.get(pid) or self._sessions.setdefault(pid, ProcessSession(*self._options))
 
     def append(self, stream: str, value: object, **options: Unpack[AppendOptions]) -> Appended:
         """Stores a JSON value or bytes as one event, once, however often the request is retried."""
@@ -49,14 +64,23 @@ class Client:
 
     def append_all(self, stream: str, values: Iterable[object], **options: Unpack[AppendOptions]) -> Appended:
         """Stores events next to each other, all or none."""
-        return run(self._writer.store(Append(stream, values, options)))
+        return self._session.append(Append(stream, values, options))
+
+    def send(self, stream: str, value: object, **options: Unpack[AppendOptions]) -> Future[Appended]:
+        """Appends without waiting, in the order of the calls. Blocks only while the buffer is full."""
+        return self._session.send(Append(stream, [value], options))
+
+    def flush(self) -> None:
+        """Waits for all earlier sends. Raises the first of their failures that nobody has looked at."""
+        self._session.flush()
 
     def append_many(self, events: Events, **options: Unpack[ManyOptions]) -> dict[str, Appended]:
         """Stores values for up to 1,000 streams with one request. Each stream gets its values once, all or none.
 
         If some streams fail, the error has them in `failed`, and the others in `appended`.
         """
-        return run(self._writer.many.store(Parts(events, options)))
+        parts = Parts(events, options)
+        return self._session.run(lambda session: session.many.store(parts))
 
     def finish(self, stream: str, reason: str | None = None, **options: Unpack[WriteOptions]) -> Appended:
         """Closes a stream permanently. The default reason is "done"."""
@@ -64,19 +88,20 @@ class Client:
 
     def tail(self, stream: str, n: int = 10, *, filter: str | None = None) -> Tail:
         """Returns the newest events, oldest first."""
-        return run(_reader.tail(self._writer.connection, stream, n, filter))
+        return self._session.run(lambda session: _reader.tail(session.connection, stream, n, filter))
 
     def read(
         self, stream: str, *, on_gap: OnGap = None, on_finish: OnFinish = None, **options: Unpack[ReadOptions]
     ) -> Generator[Event, None, None]:
         """Yields a range of events, oldest first. Without `on_gap`, a gap raises GapError."""
-        return _events(_reader.read(self._writer.connection, stream, **options), on_gap, on_finish)
+        return _events(_reader.read(self._session.connection, stream, **options), on_gap, on_finish)
 
     def follow(
         self, stream: str, *, on_gap: OnGap = None, on_finish: OnFinish = None, **options: Unpack[FollowOptions]
     ) -> Generator[Event, None, None]:
         """Yields events as they come, until the stream is finished. Without `on_gap`, a gap raises GapError."""
-        return _events(_reader.follow(self._writer.connection, stream, **options), on_gap, on_finish)
+        batches = _reader.follow(self._session.connection, stream, **options)
+        return _events(batches, on_gap, on_finish, options.get("stop"))
 
     def consume(
         self, stream: str, group: str, handler: Callable[[Event], object], **options: Unpack[ConsumeOptions]
@@ -84,22 +109,30 @@ class Client:
         """Works in a group until `stop` is set, or the stream is finished and done.
 
         The handler runs on this thread. Returning acknowledges its event, and raising has it redelivered.
+        With `concurrency`, the further handlers run on threads of their own.
         """
-        connection = self._writer.connection
-        run_calling_back(lambda call: Worker(connection, stream, group, handler, call, **options).run())
+        run(self._session.workers.consume(stream, group, handler, options))
 
     def streams(self, prefix: str | None = None) -> Generator[Stream, None, None]:
         """Yields the streams, sorted by name."""
-        for page in iterate(_reader.streams(self._writer.connection, prefix)):
+        for page in iterate(_reader.streams(self._session.connection, prefix)):
             yield from page
+
+    def settings(self, stream: str) -> dict[str, Any]:
+        """Returns the settings of a stream."""
+        return self._session.run(lambda session: session.settings(stream))
+
+    def configure(self, stream: str, /, **changes: object) -> dict[str, Any]:
+        """Changes some settings, and returns all. None resets one. Creates the stream if necessary."""
+        return self._session.run(lambda session: session.configure(stream, changes))
 
     def delete(self, stream: str) -> bool:
         """Deletes a stream with its groups. Returns False if the last try found none."""
-        return run(self._writer.delete(stream))
+        return self._session.run(lambda session: session.delete(stream))
 
     def close(self) -> None:
-        """Waits for the appends under way, and closes the connections."""
-        run(self._writer.close())
+        """Stops the workers, waits for all appends, and closes the connections. Raises as `flush` does."""
+        self._session.close()
 
     def __enter__(self) -> Self:
         return self
@@ -108,6 +141,9 @@ class Client:
         self.close()
 
 
-def _events(batches: AsyncGenerator[Batch, None], on_gap: OnGap, on_finish: OnFinish) -> Generator[Event, None, None]:
-    for batch in iterate(batches):
-        yield from deliver(batch, on_gap, on_finish)
+def _events(
+    batches: AsyncGenerator[Batch, None], on_gap: OnGap, on_finish: OnFinish, stop: Stop | None = None
+) -> Generator[Event, None, None]:
+    with closing(iterate(batches)) as source:
+        for batch in source:
+            yield from deliver(batch, on_gap, on_finish, stop)

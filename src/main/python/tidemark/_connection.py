@@ -1,42 +1,34 @@
 """Requests to one server: tokens, failures and retries."""
 
-import asyncio
-import functools
-import logging
 import math
-import os
 import random
-import re
-import ssl
 import time
-from collections.abc import AsyncIterator, Awaitable, Callable, Iterator
-from contextlib import aclosing, asynccontextmanager, contextmanager, suppress
-from typing import Any, TypeVar
+from collections.abc import Awaitable, Callable
+from contextlib import suppress
+from contextvars import ContextVar
+from typing import TypeVar
 
-import httpx
-
-from ._callbacks import invoke
-from ._errors import AccessDenied, TidemarkError, Unavailable, error_of
-from ._wire import NDJSON, Json, MessageParser, parse, written
+from ._endpoint import Endpoint, checked_token
+from ._errors import TidemarkError, Unavailable, closed_error, error_of
+from ._runtime import POLL_S, SILENCE_S, Broken, Overdue, Request, Response, Runtime, Stopped, Watch
+from ._wire import NDJSON, Json, MessageParser, json_of, parse, parse_page, target_of
 
 T = TypeVar("T")
-Receive = Callable[[], Awaitable[list[Json]]]
-Token = str | Callable[[], str | Awaitable[str]] | None
 
-log = logging.getLogger("tidemark")
-
-# Longer than the 15 s between heartbeats, and than a waiting take.
-SILENCE_S = 30.0
-CONNECT_S = 5.0
 PAUSE_S_MIN = 0.05
 PAUSE_S_MAX = 5.0
+WARNINGS_APART_S = 10.0
 REQUESTS_MAX = 16
+
+# Set within a token function.
+renewing: ContextVar[Endpoint | None] = ContextVar("tidemark_renewing", default=None)
 
 
 class Backoff:
     """The pauses between the tries of one call."""
 
-    def __init__(self, limit_s: float) -> None:
+    def __init__(self, connection: "Connection", limit_s: float) -> None:
+        self._connection = connection
         self._limit_s = limit_s
         self.reset()
 
@@ -44,184 +36,201 @@ class Backoff:
         # The wall clock also counts a machine's sleep, during which the server may forget a request.
         self._deadline = time.time() + self._limit_s
         self._pause_s = PAUSE_S_MIN
-        self._warned = False
 
-    async def pause(self, error: TidemarkError) -> None:
-        """Waits for the next try, or raises the error if there is none."""
+    def next_pause_s(self, error: TidemarkError) -> float | None:
+        """None if there is no further try."""
         left_s = self._deadline - time.time()
         if not error.retryable or left_s <= 0:
-            raise error
-        if self._pause_s > PAUSE_S_MIN and not self._warned:
-            self._warned = True
-            log.warning("retrying: %s", error)
-        asked_s = error.problem.get("retry_after_ms", 0) / 1000
-        await asyncio.sleep(min(left_s, asked_s + self._pause_s * random.uniform(0.5, 1)))
+            return None
+        if self._pause_s == 2 * PAUSE_S_MIN:
+            self._connection.warn_of_retry(error)
+        asked_s: float = error.problem.get("retry_after_ms", 0) / 1000
+        pause_s = min(left_s, asked_s + self._pause_s * random.uniform(0.5, 1))
         self._pause_s = min(2 * self._pause_s, PAUSE_S_MAX)
-        if time.time() > self._deadline + SILENCE_S:
-            raise error
+        return pause_s
 
+    def has_overslept(self) -> bool:
+        return time.time() > self._deadline + SILENCE_S
 
-async def retry(attempt: Callable[[], Awaitable[T]], limit_s: float) -> T:
-    backoff = Backoff(limit_s)
-    while True:
-        try:
-            return await attempt()
-        except TidemarkError as error:
-            await backoff.pause(error)
-
-
-def cancel(task: asyncio.Task[T]) -> asyncio.Task[T]:
-    """Cancels until the task has ended, because httpx can swallow a cancellation while it connects."""
-    if task.cancel():
-        task.get_loop().call_later(1, cancel, task)
-    return task
+    async def pause(self, error: TidemarkError, watch: Watch) -> None:
+        """Waits for the next try, or raises the error if there is none."""
+        if (pause_s := self.next_pause_s(error)) is not None:
+            with suppress(Overdue):
+                await self._connection.sleep(pause_s, watch)
+                if not self.has_overslept():
+                    return
+        raise error
 
 
 class Connection:
-    """A pool of HTTP connections, owned by one event loop."""
+    """A pool of HTTP connections, owned by one process or event loop."""
 
-    def __init__(self, url: str | None, token: Token, retry_for: float, verify: ssl.SSLContext | bool) -> None:
-        if url is None:
-            url = os.environ.get("TIDEMARK_URL") or "http://127.0.0.1:8440"
-            token = token or os.environ.get("TIDEMARK_TOKEN")
-        if not re.match(r"https?://[^/]", url):
-            raise ValueError("the URL must begin with http:// or https://, as in http://127.0.0.1:8440")
-        if not 0 <= retry_for <= 600:
-            raise ValueError("retry_for must be 0 to 600 seconds, because the server forgets older requests")
-        self.retry_for = retry_for
-        # Only short requests take a slot, so that subscriptions and workers can't starve them.
-        self.slots = asyncio.Semaphore(REQUESTS_MAX)
-        self._renew = token if callable(token) else None
-        self._token = _checked(token) if token and not callable(token) else None
-        self._renewing = asyncio.Lock()
-        self._reading: set[asyncio.Task[None]] = set()
-        # Parsing a URL is a tenth of the work of a request.
-        self._url_of = functools.lru_cache(lambda path: httpx.URL(url.rstrip("/") + path))
-        self._http = httpx.AsyncClient(
-            verify=verify,
-            timeout=httpx.Timeout(SILENCE_S, connect=CONNECT_S),
-            limits=httpx.Limits(max_connections=None, max_keepalive_connections=None),
-            # A compressed chunk could unpack to any size.
-            headers={"Accept-Encoding": "identity"},
-        )
+    def __init__(self, endpoint: Endpoint, runtime: Runtime) -> None:
+        self.endpoint = endpoint
+        self.runtime = runtime
+        self.closed = False
+        self.transport = runtime.transport(endpoint)
+        # Only `call` takes a slot, so that appends, subscriptions and workers can't starve it.
+        self._slots = runtime.slots(REQUESTS_MAX)
+        self._renewal = runtime.slots(1)
+        self._warned_s = -math.inf
+        self.at_loops_end: object = None
+        """Under asyncio, the hook that closes the sockets. It must live as long as this pool."""
+
+    def sibling(self) -> "Connection":
+        """Another pool, which stays open when this one is closed."""
+        self.check_open()
+        other = Connection(self.endpoint, self.runtime)
+        other._renewal = self._renewal
+        return other
 
     async def close(self) -> None:
-        await asyncio.gather(*map(cancel, self._reading), return_exceptions=True)
-        await self._http.aclose()
+        self.closed = True
+        await self.transport.close()
 
-    async def call(self, method: str, path: str, **params: object) -> Json:
+    def check_open(self) -> None:
+        if self.closed:
+            raise closed_error()
+
+    def warn_of_retry(self, error: TidemarkError) -> None:
+        """Warns rarely, because a log handler may turn each warning into another call."""
+        if time.monotonic() - self._warned_s > WARNINGS_APART_S:
+            self._warned_s = time.monotonic()
+            self.runtime.warn(f"retrying: {error}")
+
+    async def sleep(self, seconds: float, watch: Watch) -> None:
+        until_s = time.monotonic() + seconds
+        while (left_s := until_s - time.monotonic()) > 0:
+            await self.runtime.sleep(max(0, min(left_s, POLL_S, watch.left_s())))
+            watch.check()
+            self.check_open()
+
+    async def retry(self, attempt: Callable[[], Awaitable[T]], limit_s: float, watch: Watch) -> T:
+        backoff = Backoff(self, limit_s)
+        while True:
+            try:
+                return await attempt()
+            except TidemarkError as error:
+                await backoff.pause(error, watch)
+
+    async def call(self, method: str, path: str, json: Json | None = None, **params: object) -> Json:
         """Makes a short request that is safe to repeat."""
+        watch = Watch(self.endpoint.timeout)
 
         async def attempt() -> Json:
-            async with self.slots:
-                return await self.once(method, path, params=written(params))
+            async with self._slots:
+                return await self.once(method, target_of(path, params), watch, json)
 
-        return await retry(attempt, self.retry_for)
+        return await self.retry(attempt, self.endpoint.retry_for, watch)
 
-    async def once(self, method: str, path: str, **request: Any) -> Json:
-        async with self._open(method, path, **request) as response:
-            body = await response.aread()
-            return {} if response.status_code == 204 else parse(body)
+    async def once(
+        self, method: str, target: str, watch: Watch, json: Json | None = None, silence_s: float = SILENCE_S
+    ) -> Json:
+        headers, body = ({}, None) if json is None else ({"Content-Type": "application/json"}, json_of(json))
+        return (await self.exchange(Request(method, target, headers, body, watch, silence_s)))[0]
 
-    @contextmanager
-    def messages(self, path: str, accept: str, params: Json) -> Iterator[Receive]:
-        """Opens a streamed response, and reads one chunk ahead. Receiving beyond its end raises.
-
-        A task owns the response, so that leaving never waits: asyncio closes abandoned generators in any order.
-        """
-        arrived: asyncio.Queue[list[Json] | BaseException] = asyncio.Queue()
-
-        def ended(task: asyncio.Task[None]) -> None:
-            self._reading.discard(task)
-            anchor.cancel()
-            failure = TidemarkError("the client is closed") if task.cancelled() else task.exception()
-            arrived.put_nowait(failure or Unavailable("the response was cut off"))
-
-        async def receive() -> list[Json]:
-            messages = await arrived.get()
-            arrived.task_done()
-            if isinstance(messages, BaseException):
-                raise messages
-            return messages
-
-        reading = asyncio.create_task(self._read(path, accept, params, arrived))
-        self._reading.add(reading)
-        # The loop holds tasks weakly. Without this, a program that exits in mid-read would print a destroyed task.
-        anchor = reading.get_loop().call_later(math.inf, reading.cancel)
-        reading.add_done_callback(ended)
+    async def exchange(self, request: Request) -> tuple[Json, Response]:
+        response = await self.open(request)
         try:
-            yield receive
+            body = await self.io(response.read())
         finally:
-            cancel(reading)
+            await response.close()
+        return {} if response.status == 204 else parse_page(body), response
 
-    async def _read(
-        self, path: str, accept: str, params: Json, into: asyncio.Queue[list[Json] | BaseException]
-    ) -> None:
-        parser = MessageParser(b"" if accept == NDJSON else b"data:")
-        async with self._open("GET", path, params=written(params), headers={"Accept": accept}) as response:
-            if not response.headers.get("Content-Type", "").startswith(accept):
-                raise TidemarkError(f"the response isn't {accept}; check the URL")
-            async for chunk in response.aiter_bytes():
-                messages = parser.feed(chunk)
-                problem = next((message for message in messages if message.get("type") == "error"), None)
-                into.put_nowait(messages[: messages.index(problem)] if problem else messages)
-                if problem:
-                    error = error_of(problem)
-                    error.retryable |= error.status == 401 and self._renew is not None
-                    raise error
-                await into.join()
-
-    @asynccontextmanager
-    async def _open(
-        self, method: str, path: str, params: Json | None = None, **fields: Any
-    ) -> AsyncIterator[httpx.Response]:
-        request = self._http.build_request(method, self._url_of(path), params=params or None, **fields)
+    async def open(self, request: Request) -> Response:
+        """Returns a successful response, which the caller closes."""
+        token = self.endpoint.token or await self._token_after(None, request.watch)
+        response = await self._send(request, token)
+        if response.status == 401 and self.endpoint.renew:
+            await response.close()
+            response = await self._send(request, await self._token_after(token, request.watch))
+        if 200 <= response.status < 300:
+            return response
         try:
-            token = self._token or await self._token_after(None)
-            response = await self._send(request, token)
-            if response.status_code == 401 and self._renew:
-                await response.aclose()
-                response = await self._send(request, await self._token_after(token))
-            async with aclosing(response):
-                if not response.is_success:
-                    raise await _refusal(response)
-                yield response
-        except (httpx.RequestError, ssl.SSLError) as cause:
-            unsent = isinstance(cause, httpx.ConnectError | httpx.ConnectTimeout)
-            error = TidemarkError if "CERTIFICATE_VERIFY_FAILED" in str(cause) else Unavailable
-            message = f"no response from {request.url.netloc.decode()}: {str(cause) or type(cause).__name__}"
-            raise error(message, stored="no" if unsent else "unknown") from cause
+            raise await self.io(self._refusal(response))
+        finally:
+            await response.close()
 
-    async def _send(self, request: httpx.Request, token: str | None) -> httpx.Response:
-        if self._http.is_closed:
-            raise TidemarkError("the client is closed")
+    async def io(self, step: Awaitable[T]) -> T:
+        """Turns the failure of a transport into that of a call."""
+        try:
+            return await step
+        except (Broken, Overdue) as cause:
+            error = TidemarkError if "CERTIFICATE_VERIFY_FAILED" in str(cause) else Unavailable
+            message = f"no response from {self.endpoint.netloc}{self.endpoint.via}: {cause}"
+            unsent = isinstance(cause, Broken) and not cause.sent
+            raise error(message, stored="no" if unsent else "unknown") from cause.__cause__
+
+    async def _send(self, request: Request, token: str | None) -> Response:
+        self.check_open()
         if token:
             request.headers["Authorization"] = f"Bearer {token}"
-        return await self._http.send(request, stream=True)
+        request.headers |= self.endpoint.headers
+        return await self.io(self.transport.open(request))
 
-    async def _token_after(self, refused: str | None) -> str | None:
+    async def _token_after(self, refused: str | None, watch: Watch) -> str | None:
         """Renews the token, unless another request has done so meanwhile."""
-        async with self._renewing:
-            if self._renew and self._token == refused:
+        endpoint = self.endpoint
+        if not endpoint.renew:
+            return None
+        if renewing.get() is endpoint:
+            raise TidemarkError("the token function has called its own client; a log handler can use send instead")
+        async with self._renewal:
+            if endpoint.token == refused:
+                before = renewing.set(endpoint)
                 try:
-                    token = await invoke(self._renew)
+                    token = await self.runtime.token_from(endpoint.renew, watch)
+                except Stopped:
+                    raise
                 except Exception as cause:
                     raise Unavailable(f"the token function failed: {cause!r}") from cause
-                self._token = _checked(token)
-            return self._token
+                finally:
+                    renewing.reset(before)
+                endpoint.token = checked_token(token)
+            return endpoint.token
+
+    async def _refusal(self, response: Response) -> TidemarkError:
+        problem: Json = {}
+        if response.header("Content-Type").startswith("application/problem+json"):
+            body = await response.read()
+            with suppress(TidemarkError):
+                problem = parse(body)
+        with suppress(ValueError):
+            problem.setdefault("retry_after_ms", 1000 * int(response.header("Retry-After")))
+        error = error_of(problem | {"status": response.status})
+        if "detail" not in problem:
+            error.args = (f"{error}{self.endpoint.via}",)
+        return error
 
 
-def _checked(token: object) -> str:
-    if not isinstance(token, str) or not re.fullmatch(r"[ -~]+", token.strip()):
-        raise AccessDenied("a token must be a str of printable ASCII")
-    return token.strip()
+class Messages:
+    """A streamed response. Receiving beyond its end raises."""
 
+    def __init__(self, connection: Connection, path: str, accept: str, params: Json, watch: Watch) -> None:
+        self._connection = connection
+        self._accept = accept
+        self._request = Request("GET", target_of(path, params), {"Accept": accept}, None, watch)
+        self._parser = MessageParser(b"" if accept == NDJSON else b"data:")
+        self._problem: Json | None = None
 
-async def _refusal(response: httpx.Response) -> TidemarkError:
-    problem: Json = {}
-    if response.headers.get("Content-Type", "").startswith("application/problem+json"):
-        with suppress(TidemarkError):
-            problem = parse(await response.aread())
-    with suppress(KeyError, ValueError):
-        problem.setdefault("retry_after_ms", 1000 * int(response.headers["Retry-After"]))
-    return error_of(problem | {"status": response.status_code})
+    async def __aenter__(self) -> Callable[[], Awaitable[list[Json]]]:
+        self._response = await self._connection.open(self._request)
+        if not self._response.header("Content-Type").startswith(self._accept):
+            await self._response.close()
+            raise TidemarkError(f"the response{self._connection.endpoint.via} isn't {self._accept}; check the URL")
+        return self._receive
+
+    async def __aexit__(self, *_: object) -> None:
+        await self._response.close()
+
+    async def _receive(self) -> list[Json]:
+        self._connection.check_open()
+        if self._problem:
+            error = error_of(self._problem)
+            error.retryable |= error.status == 401 and self._connection.endpoint.renew is not None
+            raise error
+        if not (chunk := await self._connection.io(self._response.chunk())):
+            raise Unavailable("the response was cut off")
+        messages = self._parser.feed(chunk)
+        self._problem = next((message for message in messages if message.get("type") == "error"), None)
+        return messages[: messages.index(self._problem)] if self._problem else messages

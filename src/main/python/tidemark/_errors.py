@@ -81,6 +81,14 @@ def error_of(problem: dict[str, Any]) -> TidemarkError:
     return error(problem.get("detail", f"the response has status {status}"), problem, stored=stored)
 
 
+def closed_error() -> TidemarkError:
+    return TidemarkError("the client is closed")
+
+
+def no_acknowledgement() -> TidemarkError:
+    return TidemarkError("the response isn't an acknowledgement; check the URL", stored="unknown")
+
+
 def is_absent_stream(error: NotFound) -> bool:
     """False for the 404 of a wrong URL."""
     return str(error).startswith("there is no stream")

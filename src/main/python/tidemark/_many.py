@@ -1,17 +1,17 @@
 """Appends to many streams with one request. The events of one stream are a part."""
 
-import asyncio
-import itertools
 import time
-import uuid
-from collections.abc import Coroutine, Iterable, Mapping
+from collections import Counter
+from collections.abc import Iterable, Mapping
 from datetime import timedelta
-from typing import Any, TypedDict
+from typing import TypedDict
 
+from ._batches import Producer
 from ._connection import Backoff, Connection
-from ._errors import TidemarkError, Unavailable, error_of
+from ._errors import TidemarkError, Unavailable, error_of, no_acknowledgement
+from ._runtime import Request, Watch
 from ._values import Appended
-from ._wire import BYTES, ENVELOPES, Json, encode_parts, written
+from ._wire import BYTES, ENVELOPES, Json, check_options, encode_parts, listed, target_of
 
 WAITING_BYTES_MAX = 256 << 20
 FAILED_SHOWN_MAX = 5
@@ -30,29 +30,33 @@ class Parts:
     """One call, and its outcomes over all tries. The values are encoded at once, so that the caller may change them."""
 
     def __init__(self, events: Events, options: ManyOptions) -> None:
-        if unknown := options.keys() - ManyOptions.__annotations__.keys():
-            raise TypeError(f"unknown option {min(unknown)!r}; allowed are {', '.join(ManyOptions.__annotations__)}")
+        check_options(options, ManyOptions)
         if not isinstance(events, Mapping):
             raise TypeError(f"append_many takes a dict of streams and their values, not a {type(events).__name__}")
         for stream, values in events.items():
             if not isinstance(stream, str) or isinstance(values, (str, Mapping, *BYTES)):
                 raise TypeError(f"append_many takes a name and a list of values for each stream, unlike for {stream!r}")
-        self.open = encode_parts(events, options.get("content_type"))
+        lists = {stream: listed(values, "append_many") for stream, values in events.items()}
+        self.open = encode_parts(lists, options.get("content_type"))
         if not self.open:
             raise ValueError("there is nothing to append")
         self.streams = list(self.open)
-        self.params = written({name: options.get(name) for name in ("expire_after", "finish_after_idle")})
+        lifetimes = {name: options.get(name) for name in ("expire_after", "finish_after_idle")}
+        self.target = target_of("/v1/events", lifetimes)
         self.weight = sum(map(len, self.open.values()))
         self.called_s = time.monotonic()
         self._appended: dict[str, Appended] = {}
         self._failed: dict[str, TidemarkError] = {}
         self._in_doubt: set[str] = set()
 
+    def open_events(self) -> Counter[str]:
+        return Counter({stream: lines.count(b"\n") + 1 for stream, lines in self.open.items()})
+
     def note(self, response: Json) -> None:
         """Takes the outcome of each open part."""
         outcomes = response.get("streams")
         if not isinstance(outcomes, list) or len(outcomes) != len(self.open):
-            self.fail(TidemarkError("the response isn't an acknowledgement; check the URL", stored="unknown"))
+            self.fail(no_acknowledgement())
             return
         for stream, outcome in zip(list(self.open), outcomes, strict=True):
             if "problem" in outcome:
@@ -115,66 +119,56 @@ class ManyWriter:
 
     def __init__(self, connection: Connection) -> None:
         self._connection = connection
-        self._producer = f"python-{uuid.uuid4()}"
-        self._epochs = itertools.count()
-        self._turn = asyncio.Lock()
-        self._calls: dict[asyncio.Task[dict[str, Appended]], int] = {}
+        self.producer = Producer()
+        self.calls: set[Parts] = set()
+        self._turn = connection.runtime.slots(1)
         self._waiting_bytes = 0
         self._stored_s = 0.0
 
-    def store_in_turn(self, parts: Parts) -> Coroutine[Any, Any, dict[str, Appended]]:
-        """Takes a place in the order now. A plain coroutine would take it only when its task starts."""
-        try:
-            asyncio.get_running_loop()
-        except RuntimeError:
-            return self.store(parts)
-        return _result_of(self._enqueue(parts))
-
-    async def store(self, parts: Parts) -> dict[str, Appended]:
-        return await self._enqueue(parts)
-
-    async def drain(self) -> None:
-        """Waits for all calls."""
-        while self._calls:
-            await asyncio.wait(self._calls)
-
-    def _enqueue(self, parts: Parts) -> asyncio.Task[dict[str, Appended]]:
+    def admit(self, parts: Parts) -> None:
         if self._waiting_bytes > WAITING_BYTES_MAX:
             raise Unavailable(f"more than {WAITING_BYTES_MAX >> 20} MiB of appends are waiting; await some first")
-        call = asyncio.create_task(self._settle(parts))
-        self._calls[call] = parts.weight
+        self.calls.add(parts)
         self._waiting_bytes += parts.weight
-        call.add_done_callback(self._forget)
-        return call
 
-    def _forget(self, call: asyncio.Task[dict[str, Appended]]) -> None:
-        self._waiting_bytes -= self._calls.pop(call)
+    def release(self, parts: Parts) -> None:
+        if parts in self.calls:
+            self.calls.remove(parts)
+            self._waiting_bytes = self._waiting_bytes - parts.weight if self.calls else 0
 
-    async def _settle(self, parts: Parts) -> dict[str, Appended]:
+    async def store(self, parts: Parts) -> dict[str, Appended]:
+        try:
+            self.admit(parts)
+            return await self.settle(parts)
+        finally:
+            self.release(parts)
+
+    async def settle(self, parts: Parts) -> dict[str, Appended]:
+        """Sends a call that was admitted."""
+        endpoint = self._connection.endpoint
+        watch = Watch(endpoint.timeout)
         async with self._turn:
-            epoch = str(next(self._epochs))
-            identity = {"Producer-Id": self._producer, "Producer-Epoch": epoch, "Producer-Seq": "0"}
+            if watch.left_s() <= 0:
+                parts.fail(Unavailable(f"the timeout of {endpoint.timeout} s is over"))
+                return parts.result()
+            identity = self.producer.headers(next(self.producer.epochs))
             # An outage counts against all calls that wait, but a long queue doesn't.
-            backoff = Backoff(self._connection.retry_for - (time.monotonic() - max(parts.called_s, self._stored_s)))
+            waited_s = time.monotonic() - max(parts.called_s, self._stored_s)
+            backoff = Backoff(self._connection, endpoint.retry_for - waited_s)
             try:
-                while error := await self._try(parts, identity):
-                    await backoff.pause(error)
+                while error := await self._try(parts, identity, watch):
+                    await backoff.pause(error, watch)
                 self._stored_s = time.monotonic()
             except TidemarkError:
                 pass  # The parts have their errors.
         return parts.result()
 
-    async def _try(self, parts: Parts, identity: dict[str, str]) -> TidemarkError | None:
+    async def _try(self, parts: Parts, identity: dict[str, str], watch: Watch) -> TidemarkError | None:
         """Sends the open parts. Returns the request's error if some are still open."""
         headers = {"Content-Type": ENVELOPES} | identity
         body = b"\n".join(parts.open.values())
         try:
-            async with self._connection.slots:
-                parts.note(
-                    await self._connection.once(
-                        "POST", "/v1/events", params=parts.params, headers=headers, content=body
-                    )
-                )
+            parts.note((await self._connection.exchange(Request("POST", parts.target, headers, body, watch)))[0])
         except TidemarkError as error:
             if "streams" in error.problem:
                 parts.note(error.problem)
@@ -182,7 +176,3 @@ class ManyWriter:
                 parts.fail(error)
             return error if parts.open else None
         return None
-
-
-async def _result_of(call: asyncio.Task[dict[str, Appended]]) -> dict[str, Appended]:
-    return await call

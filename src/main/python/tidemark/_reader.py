@@ -1,15 +1,16 @@
 """Tails, ranges, subscriptions and lists. Long results come in batches, which the blocking client fetches whole."""
 
-import asyncio
 import math
 import time
 from collections.abc import AsyncGenerator, Callable, Iterator
+from contextlib import suppress
 from datetime import datetime
 from typing import Literal, TypedDict
 
 from ._callbacks import ran
-from ._connection import Backoff, Connection, Receive, log, retry
+from ._connection import Backoff, Connection, Messages
 from ._errors import GapError, NotFound, TidemarkError, Unavailable, is_absent_stream
+from ._runtime import Stop, Stopped, Watch, log
 from ._values import Event, Finish, Gap, Stream, Tail
 from ._wire import NDJSON, Json, event_of, gap_of, path_of
 
@@ -38,11 +39,14 @@ class FollowOptions(TypedDict, total=False):
     wait: float | None
     filter: str | None
     view: View
+    stop: Stop | None
 
 
-def deliver(batch: Batch, on_gap: OnGap, on_finish: OnFinish) -> Iterator[Event]:
+def deliver(batch: Batch, on_gap: OnGap, on_finish: OnFinish, stop: Stop | None = None) -> Iterator[Event]:
     """Yields the events, and reports gaps and the finish in their places."""
     for item in batch:
+        if stop and stop.is_set():
+            return
         if isinstance(item, Event):
             yield item
         elif isinstance(item, Finish):
@@ -81,7 +85,7 @@ async def streams(connection: Connection, prefix: str | None) -> AsyncGenerator[
         return page
 
     while True:
-        page = await retry(whole_page, connection.retry_for)
+        page = await connection.retry(whole_page, connection.endpoint.retry_for, Watch(connection.endpoint.timeout))
         yield [Stream(entry["stream"], entry.get("finished", False), entry) for entry in page["streams"]]
         if not (after := page["next"]):
             return
@@ -137,18 +141,20 @@ async def read(
 ) -> AsyncGenerator[Batch, None]:
     place = _Place(None if after == "earliest" else after)
     fixed = {"before": before, "from": since, "to": until, "filter": filter, "view": view, "on_gap": "continue"}
-    backoff = Backoff(connection.retry_for)
+    backoff = Backoff(connection, connection.endpoint.retry_for)
+    watch = Watch(connection.endpoint.timeout)
     while place.events != limit:
         params = fixed | {"after": place.after, "limit": limit and limit - place.events}
         try:
-            with connection.messages(path_of(stream, "events"), NDJSON, params) as receive:
+            async with Messages(connection, path_of(stream, "events"), NDJSON, params, watch) as receive:
                 while not place.ended:
                     if batch := place.advance(await receive()):
                         yield batch
                         backoff.reset()
+                        watch.restart(connection.endpoint.timeout)
                 return
         except TidemarkError as error:
-            await backoff.pause(error)
+            await backoff.pause(error, watch)
 
 
 async def follow(
@@ -160,20 +166,25 @@ async def follow(
     wait: float | None = None,
     filter: str | None = None,
     view: View = None,
+    stop: Stop | None = None,
 ) -> AsyncGenerator[Batch, None]:
     wait_s = 60 if wait is None else math.inf if wait is True else wait
     deadline = time.monotonic() + wait_s
     place = _Place(after)
-    backoff = Backoff(math.inf)
+    backoff = Backoff(connection, math.inf)
     absent: NotFound | None = None
     tail_asked = tail
-    while not place.ended:
+    path = path_of(stream, "events")
+    stopped = stop.is_set if stop else None
+    while not place.ended and not (stopped and stopped()):
         start = {"tail": tail} if place.after is None else {"after": place.after}
         params = {**start, "filter": filter, "view": view, "wait": True if absent else None}
+        # After an outage past the deadline, the stream may exist: the server gets a moment to say so.
+        watch = Watch(max(deadline - time.monotonic(), LOOK_S) if absent else None, stopped)
         try:
-            with connection.messages(path_of(stream, "events"), "text/event-stream", params) as receive:
-                while not place.ended:
-                    messages = await (_in_time(receive, deadline, absent) if absent else receive())
+            async with Messages(connection, path, "text/event-stream", params, watch) as receive:
+                while not place.ended and not (stopped and stopped()):
+                    messages = await receive()
                     if place.after is None and tail and tail == tail_asked and _lacks_one(tail, messages):
                         tail += 1
                         break
@@ -181,29 +192,28 @@ async def follow(
                         yield batch
                     if place.greeted:
                         absent = None
+                        watch.restart(None)
                     if any(message.get("type") != "hello" for message in messages):
                         backoff.reset()
+        except Stopped:
+            return
         except NotFound as error:
             left_s = deadline - time.monotonic()
             if place.greeted or left_s <= 0 or not is_absent_stream(error):
                 raise
             if absent:
-                await asyncio.sleep(min(LOOK_S, left_s))  # The server doesn't wait for a reader with a cursor.
+                with suppress(Stopped):  # The server doesn't wait for a reader with a cursor.
+                    await connection.sleep(min(LOOK_S, left_s), Watch(None, stopped))
             absent = error
             if place.after in (None, "latest"):
                 place.after = "earliest"  # All that the stream will have is newer than this call.
         except TidemarkError as error:
-            await backoff.pause(error)
+            if absent and watch.left_s() <= 0:
+                raise absent from None
+            with suppress(Stopped):
+                await backoff.pause(error, Watch(None, stopped))
 
 
 def _lacks_one(tail: int, messages: list[Json]) -> bool:
     """True if the greeting shows that the finish takes the place of an event in the tail."""
     return tail < TAIL_EVENTS_MAX and any(message.get("seam", {}).get("finish") for message in messages)
-
-
-async def _in_time(receive: Receive, deadline: float, absent: NotFound) -> list[Json]:
-    try:
-        # After an outage past the deadline, the stream may exist: the server gets a moment to say so.
-        return await asyncio.wait_for(receive(), max(deadline - time.monotonic(), LOOK_S))
-    except asyncio.TimeoutError:
-        raise absent from None

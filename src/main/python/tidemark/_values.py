@@ -1,6 +1,6 @@
 """The results of calls."""
 
-from dataclasses import dataclass
+from dataclasses import dataclass, field
 from typing import Any
 
 
@@ -22,6 +22,8 @@ class Event:
     """The number of deliveries by a group, including this one."""
     provisional: bool = False
     late: bool = False
+    raw: str | None = field(default=None, compare=False, repr=False)
+    """The exact text of JSON or of a `str`, and None for `bytes`. A `float` in `data` keeps only about 16 digits."""
 
 
 @dataclass(frozen=True, slots=True)

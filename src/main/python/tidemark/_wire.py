@@ -1,14 +1,17 @@
 """The formats of the HTTP API. Nothing here does I/O."""
 
 import base64
+import dataclasses
 import itertools
 import json
 import secrets
 from collections.abc import Iterable, Mapping, Sequence
-from datetime import datetime, timedelta
+from contextlib import suppress
+from datetime import date, datetime, time, timedelta
 from decimal import Decimal
 from typing import Any
 from urllib.parse import quote
+from uuid import UUID
 
 from ._errors import TidemarkError
 from ._values import Event, Gap
@@ -17,11 +20,39 @@ Json = dict[str, Any]
 
 NDJSON = "application/x-ndjson"
 ENVELOPES = "application/vnd.tidemark.events+ndjson"
+PARTS = "application/vnd.tidemark.parts"
 BYTES = (bytes, bytearray, memoryview)
 LINE_BYTES_MAX = 128 << 20
 REASON_BYTES_MAX = 200
 
-_json = json.JSONEncoder(ensure_ascii=False, allow_nan=False, separators=(",", ":")).encode
+_PAGE = '"events":[{'
+_DATA = ',"data":'
+
+
+def _plain(value: Any) -> object:
+    """The JSON form of the usual values that `json` refuses."""
+    if isinstance(value, date | time) and value == value:  # The missing time of pandas differs from itself.
+        return value.isoformat()
+    if isinstance(value, Decimal) and not value.is_finite():
+        raise ValueError(f"{value!r} has no JSON form")
+    if isinstance(value, Decimal | UUID):
+        return str(value)
+    if dataclasses.is_dataclass(value) and not isinstance(value, type):
+        return {field.name: getattr(value, field.name) for field in dataclasses.fields(value)}
+    is_numpy_scalar = type(value).__module__ == "numpy" and getattr(value, "shape", None) == ()
+    if is_numpy_scalar and value.dtype.kind in "biuf" and value.itemsize <= 8:
+        return value.item()
+    raise TypeError(f"Object of type {type(value).__name__} is not JSON serializable")
+
+
+_json = json.JSONEncoder(ensure_ascii=False, allow_nan=False, separators=(",", ":"), default=_plain).encode
+_decode_at = json.JSONDecoder().raw_decode
+# Python refuses integers of thousands of digits. One such payload must not stop every reader.
+_for_long_integers = json.JSONDecoder(parse_int=lambda digits: int(digits) if len(digits) < 640 else Decimal(digits))
+
+
+def json_of(value: object) -> bytes:
+    return _json(value).encode(errors="backslashreplace")
 
 
 def path_of(stream: str, *rest: str) -> str:
@@ -29,6 +60,11 @@ def path_of(stream: str, *rest: str) -> str:
         if name in ("", ".", ".."):
             raise ValueError(f"no stream or group can have the name {name!r}")
     return "/v1/streams/" + "/".join(quote(name, safe="") for name in (stream, *rest))
+
+
+def target_of(path: str, params: Json) -> str:
+    texts = {name: str(v).lower() if isinstance(v, bool) else str(v) for name, v in written(params).items()}
+    return f"{path}?" + "&".join(f"{name}={quote(text, safe='')}" for name, text in texts.items()) if texts else path
 
 
 def written(fields: Json) -> Json:
@@ -42,12 +78,28 @@ def _written(value: object) -> object:
     return value.astimezone().isoformat() if isinstance(value, datetime) else value
 
 
-def encode(values: Sequence[object], content_type: str | None) -> tuple[str, bytes]:
+def check_options(options: Mapping[str, object], kind: type) -> None:
+    if unknown := options.keys() - kind.__annotations__.keys():
+        raise TypeError(f"unknown option {min(unknown)!r}; allowed are {', '.join(kind.__annotations__)}")
+
+
+def listed(values: Iterable[object], call: str) -> list[object]:
+    """Refuses iterables whose items are unlikely to be meant as events."""
+    if type(values) is list:
+        return values
+    kind = type(values).__name__
+    if isinstance(values, (str, Mapping, *BYTES)):
+        raise TypeError(f"{call} takes a list of values, not one {kind}")
+    if any(parent.__name__ == "DataFrame" for parent in type(values).__mro__):
+        raise TypeError(f'{call} would store the columns of a {kind}; pass its rows, as with to_dict("records")')
+    return list(values)
+
+
+def encode(values: Sequence[object], content_type: str | None, stream: str = "") -> tuple[str, bytes]:
     """The media type and the body of an append."""
     plain = content_type is None and not any(isinstance(value, BYTES) for value in values)
     lines = values if plain else [_envelope(value, content_type) for value in values]
-    # Half a surrogate pair becomes its JSON escape.
-    return NDJSON if plain else ENVELOPES, _lines(lines).encode(errors="backslashreplace")
+    return NDJSON if plain else ENVELOPES, _body(lines, {stream: lines})
 
 
 def encode_parts(events: Mapping[str, Iterable[object]], content_type: str | None) -> dict[str, bytes]:
@@ -61,12 +113,29 @@ def encode_parts(events: Mapping[str, Iterable[object]], content_type: str | Non
         ]
         for stream, values in events.items()
     }
-    body = _lines([envelope for part in parts.values() for envelope in part]).encode(errors="backslashreplace")
+    body = _body([envelope for part in parts.values() for envelope in part], parts)
     lines = iter(body.split(b"\n"))
     return {stream: b"\n".join(itertools.islice(lines, len(part))) for stream, part in parts.items() if part}
 
 
+def _body(values: Sequence[object], by_stream: Mapping[str, Sequence[object]]) -> bytes:
+    try:
+        # Half a surrogate pair becomes its JSON escape.
+        return _lines(values).encode(errors="backslashreplace")
+    except (TypeError, ValueError):
+        for stream, own in by_stream.items():
+            for index, value in enumerate(own):
+                try:
+                    _json(value)
+                except (TypeError, ValueError) as cause:
+                    kind = TypeError if isinstance(cause, TypeError) else ValueError
+                    raise kind(f"{cause}; that is in the event at index {index} for {stream!r}") from None
+        raise
+
+
 def _lines(values: Sequence[object]) -> str:
+    if len(values) == 1:
+        return _json(values[0])
     # One array takes half the time of encoding each value. A mark that no payload can know stands for the line ends.
     mark = secrets.token_urlsafe(16)
     marked: list[object] = [mark] * (2 * len(values) - 1)
@@ -85,16 +154,40 @@ def _envelope(value: object, content_type: str | None) -> Json:
 
 def parse(text: bytes) -> Json:
     try:
-        try:
-            parsed = json.loads(text)
-        except ValueError:
-            # Python refuses integers of thousands of digits. One such payload must not stop every reader.
-            parsed = json.loads(text, parse_int=lambda digits: int(digits) if len(digits) < 640 else Decimal(digits))
+        whole = text.decode(errors="surrogatepass").strip()
+        parsed, end = _object_at(whole, 0)
+        if end < len(whole):
+            raise ValueError("more follows the first value")
     except (ValueError, RecursionError) as cause:
         raise TidemarkError(f"the response {text[:80]!r} can't be parsed: {cause}", stored="unknown") from cause
-    if not isinstance(parsed, dict):
-        raise TidemarkError(f"the response {text[:80]!r} isn't a JSON object", stored="unknown")
     return parsed
+
+
+def parse_page(text: bytes) -> Json:
+    """Parses any response. If it has `events`, these are parsed one by one, so that each has `raw`."""
+    if _PAGE.encode() in text:
+        with suppress(ValueError, IndexError, RecursionError):
+            whole = text.decode(errors="surrogatepass")
+            at = opening = whole.index(_PAGE) + len(_PAGE) - 2
+            events: list[Json] = []
+            while not events or whole[at] == ",":
+                event, at = _object_at(whole, at + 1)
+                events.append(event)
+            return _object_at(whole[: opening + 1] + whole[at:], 0)[0] | {"events": events}
+    return parse(text)
+
+
+def _object_at(text: str, start: int) -> tuple[Json, int]:
+    """An object and its end. An event gets the text of `data`, its last field, as `raw`."""
+    try:
+        parsed, end = _decode_at(text, start)
+    except ValueError:
+        parsed, end = _for_long_integers.raw_decode(text, start)
+    if not isinstance(parsed, dict):
+        raise ValueError("it isn't a JSON object")
+    if "data" in parsed and (at := text.find(_DATA, start, end)) >= 0:
+        parsed["raw"] = text[at + len(_DATA) : end - 1]
+    return parsed, end
 
 
 class MessageParser:
@@ -130,6 +223,7 @@ def event_of(message: Json) -> Event:
         deliveries=message.get("deliveries"),
         provisional=message.get("provisional", False),
         late=message.get("late", False),
+        raw=message.get("raw", message.get("text")),
     )
 
 
@@ -147,11 +241,12 @@ def generation_of(cursor: str) -> str:
     return cursor[1:12]
 
 
-def is_final(cursor: str) -> bool:
-    """True for the cursor of a stream whose order is final at once."""
-    return cursor.startswith("1")
+def cursor_at(event_id: str, end: str) -> str:
+    """The position after an event, given the cursor after its whole request.
 
-
-def cursor_at(event_id: str, other: str) -> str:
-    """The position after an event, given another cursor of its stream."""
-    return other[:12] + event_id.removeprefix("EVT") if is_final(other) else event_id
+    After the generation, a cursor has numbers of 11 digits that sort as texts: the position, and the stripes' floors.
+    """
+    digits = event_id.removeprefix("EVT")
+    if end.startswith("1"):
+        return end[:12] + digits
+    return end[:12] + "".join(min(end[at : at + 11], digits) for at in range(12, len(end), 11))

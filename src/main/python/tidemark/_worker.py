@@ -1,19 +1,22 @@
-"""One consumer of a group."""
+"""The consumers of a group."""
 
-import asyncio
 import math
 import re
+import time
 import uuid
 from collections.abc import Awaitable, Callable, Mapping
 from contextlib import suppress
-from typing import Protocol, TypedDict, TypeVar
+from contextvars import ContextVar
+from functools import partial
+from typing import TypedDict, TypeVar
 
-from ._callbacks import NotRun, check_handler, invoke
-from ._connection import Connection, cancel, log, retry
-from ._errors import NotFound, Rejection, TidemarkError, is_absent_stream
+from ._callbacks import NotRun, check_handler
+from ._connection import Connection
+from ._errors import NotFound, Rejection, TidemarkError, closed_error, is_absent_stream
 from ._reader import LOOK_S, OnGap
+from ._runtime import POLL_S, Stop, Stopped, Watch, log
 from ._values import Event
-from ._wire import Json, event_of, gap_of, path_of, reason_of, written
+from ._wire import Json, check_options, event_of, gap_of, path_of, reason_of, target_of, written
 
 T = TypeVar("T")
 
@@ -21,17 +24,20 @@ TAKE_WAIT = "20s"
 # Far below the usual ack_wait, which may be lowered while a worker runs.
 EXTEND_S_MAX = 1.0
 VERB_S = 10.0
-STOP_POLL_S = 0.1
+CONCURRENCY_MAX = 256
+LAPSED = (
+    "event %s of %s wasn't extended within ack_wait, so another worker may have got it too;"
+    " the server was unreachable, or a handler has blocked the event loop or the interpreter"
+)
+UNITS_S = {"ms": 0.001, "s": 1, "m": 60, "h": 3600, "d": 86400}
 
-
-class Stop(Protocol):
-    """Such as an Event of threading, asyncio or multiprocessing."""
-
-    def is_set(self) -> bool: ...
+# True within `consume`, and thus in its handlers, and in a signal handler that interrupts it.
+_consuming = ContextVar("tidemark_consuming", default=False)
 
 
 class ConsumeOptions(TypedDict, total=False):
     consumer: str | None
+    concurrency: int | None
     max: int | None
     settings: Mapping[str, object] | None
     handler_timeout: float | None
@@ -39,44 +45,101 @@ class ConsumeOptions(TypedDict, total=False):
     on_gap: OnGap
 
 
-class _Stopped(Exception):
-    pass
+class Workers:
+    """The workers of one session. Each has its own connections, so it can report to the server after `close`."""
+
+    def __init__(self, connection: Connection) -> None:
+        self._connection = connection
+        self._running: set[Worker] = set()
+        self._closing = False
+
+    async def consume(
+        self, stream: str, group: str, handler: Callable[[Event], object], options: ConsumeOptions
+    ) -> None:
+        count = _checked_concurrency(handler, options)
+        name, stop = options.get("consumer"), options.get("stop")
+        name = f"worker-{uuid.uuid4().hex[:12]}" if name is None else name
+        ended = False
+
+        def stopped() -> bool:
+            return ended or self._closing or bool(stop and stop.is_set())
+
+        async def work(consumer: str) -> None:
+            nonlocal ended
+            worker = None
+            try:
+                worker = Worker(self._connection.sibling(), stream, group, consumer, handler, stopped, options)
+                self._running.add(worker)
+                await worker.run()
+            finally:
+                ended = True
+                self._running -= {worker}
+
+        before = _consuming.get()
+        _consuming.set(True)
+        try:
+            names = [name, *(f"{name}-{n}" for n in range(2, count + 1))]
+            await self._connection.runtime.side_by_side([partial(work, consumer) for consumer in names])
+        finally:
+            ended = True
+            _consuming.set(before)
+        if self._closing and not (stop and stop.is_set()):
+            raise closed_error()
+
+    async def stop(self) -> None:
+        """Acknowledges finished events at once, because the program may end before the handlers do."""
+        self._closing = True
+        limit = Watch(VERB_S)
+        with suppress(TidemarkError):
+            for worker in list(self._running):
+                await worker.acknowledge(limit)
+        while self._running and not _consuming.get() and limit.left_s() > 0:
+            await self._connection.runtime.sleep(POLL_S / 10)
+
+
+def _checked_concurrency(handler: Callable[[Event], object], options: ConsumeOptions) -> int:
+    """Checks all arguments before the first worker starts."""
+    check_options(options, ConsumeOptions)
+    check_handler(handler)
+    if (limit_s := options.get("handler_timeout")) is not None and not limit_s > 0:
+        raise ValueError("handler_timeout must be above 0 seconds, or None")
+    count = options.get("concurrency")
+    if count is not None and not (type(count) is int and 1 <= count <= CONCURRENCY_MAX):
+        raise ValueError(f"concurrency must be a whole number from 1 to {CONCURRENCY_MAX}, not {count!r}")
+    return count or 1
 
 
 class Worker:
-    """Takes events, runs the handler for one at a time, and reports each outcome. `call` runs the user's functions."""
+    """Takes events, runs the handler for one at a time, and reports each outcome.
+
+    A timer extends and acknowledges beside the handler, perhaps on another thread. It only removes entries.
+    """
 
     def __init__(
         self,
         connection: Connection,
         stream: str,
         group: str,
+        consumer: str,
         handler: Callable[[Event], object],
-        call: Callable[..., Awaitable[object]] = invoke,
-        /,
-        *,
-        consumer: str | None = None,
-        max: int | None = None,
-        settings: Mapping[str, object] | None = None,
-        handler_timeout: float | None = None,
-        stop: Stop | None = None,
-        on_gap: OnGap = None,
+        stopped: Callable[[], bool],
+        options: ConsumeOptions,
     ) -> None:
-        check_handler(handler)
-        if handler_timeout is not None and not handler_timeout > 0:
-            raise ValueError("handler_timeout must be above 0 seconds, or None")
         self._connection = connection
+        self._runtime = connection.runtime
         self._path = path_of(stream, "groups", group)
         self._label = f"group {group!r} of stream {stream!r}"
         self._handler = handler
-        self._call = call
-        self._named = consumer is not None
-        self._consumer = f"worker-{uuid.uuid4().hex[:12]}" if consumer is None else consumer
-        self._max = max
-        self._settings = written(dict(settings or {}))
-        self._timeout_s = handler_timeout
-        self._stop = stop or asyncio.Event()
-        self._on_gap = on_gap or (lambda gap: log.warning("%s has missed events: %s", self._label, gap))
+        self._named = options.get("consumer") is not None
+        self._consumer = consumer
+        self._max = options.get("max")
+        self._settings = written(dict(options.get("settings") or {}))
+        self._timeout_s = options.get("handler_timeout")
+        self._stopped = stopped
+        self._watch = Watch(None, stopped)
+        self._on_gap = options.get("on_gap") or (lambda gap: log.warning("%s has missed events: %s", self._label, gap))
+        self._ack_wait_s = math.inf
+        self._extended_s = 0.0
 
         # A held event is open until its handler ends, and then done or failed until the server knows.
         self._open: dict[str, Event] = {}
@@ -85,20 +148,28 @@ class Worker:
         self._take_unanswered = False
 
     async def run(self) -> None:
-        with suppress(_Stopped):
+        try:
             settings = (await self._persist(self._join))["settings"]
-            extending = asyncio.create_task(self._keep_alive(settings["ack_wait"]))
+            if wait := re.fullmatch(r"(\d+)(ms|[smhd])", settings["ack_wait"]):
+                self._ack_wait_s = int(wait[1]) * UNITS_S[wait[2]]
             try:
-                await self._work(settings["ordered"])
+                async with self._runtime.repeating(self._keep_alive, min(EXTEND_S_MAX, self._ack_wait_s / 3)):
+                    try:
+                        await self._work(settings["ordered"])
+                    finally:
+                        self._open = {}  # Ends a request of the timer.
             finally:
-                await asyncio.wait([cancel(extending)])
                 await self._close()
+        except Stopped:
+            pass
+        finally:
+            await self._connection.close()
 
     async def _join(self) -> Json:
         warned = False
         while True:
             try:
-                group = await self._connection.once("PUT", self._path, json=self._settings)
+                group = await self._connection.once("PUT", self._path, self._watch, self._settings)
                 break
             except NotFound as error:
                 if not is_absent_stream(error):
@@ -108,21 +179,24 @@ class Worker:
                     log.warning("%s waits: %s", self._label, error)
                 if self._settings.get("after") == "latest":
                     self._settings["after"] = "earliest"  # All that the stream will have is newer than this call.
-                await asyncio.sleep(LOOK_S)
+                await self._connection.sleep(LOOK_S, self._watch)
         if self._named:
             await self._release_held()  # An earlier run may have died of these events, so their deliveries count.
         return group
 
     async def _work(self, ordered: bool) -> None:
-        while not self._stop.is_set():
+        while not self._stopped():
             taken = await self._persist(self._take)
-            self._open = {message["id"]: event_of(message) for message in taken["events"]}
+            self._extended_s = time.monotonic()
+            events = [event_of(message) for message in taken["events"]]
+            self._open = {event.id: event for event in events}
             for gap in taken["gaps"]:
-                await self._call(self._on_gap, gap_of(gap))
+                await self._runtime.call(self._on_gap, gap_of(gap))
             if taken.get("finished") and not taken["events"]:
                 return
-            while self._open and not self._stop.is_set():
-                await self._handle(next(iter(self._open.values())), ordered)
+            for event in events:
+                if event.id in self._open and not self._stopped():
+                    await self._handle(event, ordered)
 
     async def _take(self) -> Json:
         if self._take_unanswered:
@@ -131,34 +205,44 @@ class Worker:
         # A take with acknowledgements doesn't wait, so that they are confirmed at once.
         fields = {"ack": list(self._done)} if self._done else {"wait": TAKE_WAIT}
         body = written({"consumer": self._consumer, "max": self._max, **fields})
-        taken = await self._connection.once("POST", f"{self._path}/take", json=body)
+        taken = await self._connection.once("POST", f"{self._path}/take", self._watch, body)
         self._take_unanswered = False
         self._done.clear()
         return taken
 
     async def _handle(self, event: Event, ordered: bool) -> None:
-        handling = asyncio.ensure_future(self._call(self._handler, event))
+        overdue = False
+
+        async def time_out() -> None:
+            nonlocal overdue
+            overdue = True
+            await self._fail(event, TimeoutError(f"the handler took more than {self._timeout_s} s"), give_up_rest=True)
+
         try:
-            await asyncio.wait([handling], timeout=self._timeout_s)
-        except asyncio.CancelledError:
-            handling.cancel()
-            self._note(event, InterruptedError("the worker was interrupted"), give_up_rest=True)
-            await asyncio.gather(handling, return_exceptions=True)
+            work = partial(self._runtime.call, self._handler, event)
+            failure = await self._runtime.handle(work, self._timeout_s, time_out)
+        except BaseException:
+            if not overdue:
+                self._note(event, InterruptedError("the worker was interrupted"), give_up_rest=True)
             raise
-        failure: BaseException | None
-        if overdue := handling.cancel():
-            failure = TimeoutError(f"the handler took more than {self._timeout_s} s")
-        else:
-            failure = asyncio.CancelledError() if handling.cancelled() else handling.exception()
+        if overdue:
+            return
         if isinstance(failure, NotRun):
             raise failure
-        self._note(event, failure, give_up_rest=ordered or overdue)
+        if lapsed := event.id not in self._open or time.monotonic() - self._extended_s > self._ack_wait_s:
+            log.warning(LAPSED, event.id, self._label)
         if failure is not None:
-            trace = None if isinstance(failure, Rejection) else failure
-            log.warning("event %s failed in %s: %s", event.id, self._label, failure, exc_info=trace)
-            await self._persist(self._report)
-            await self._persist(self._extend)  # Finds out which events are still held.
-            await asyncio.gather(handling, return_exceptions=True)  # An overdue thread can't be ended.
+            return await self._fail(event, failure, give_up_rest=ordered)
+        self._note(event, None, give_up_rest=False)
+        if lapsed:
+            await self._persist(self._extend)
+
+    async def _fail(self, event: Event, failure: BaseException, give_up_rest: bool) -> None:
+        self._note(event, failure, give_up_rest)
+        trace = None if isinstance(failure, Rejection) else failure
+        log.warning("event %s failed in %s: %s", event.id, self._label, failure, exc_info=trace)
+        await self._persist(self._report)
+        await self._persist(self._extend)  # Finds out which events are still held.
 
     def _note(self, event: Event, failure: BaseException | None, give_up_rest: bool) -> None:
         self._open.pop(event.id, None)
@@ -172,7 +256,7 @@ class Worker:
 
     async def _report(self) -> None:
         """Acknowledges first, because a release may return all other events too."""
-        await self._acknowledge()
+        await self.acknowledge()
         if self._failed:
             verb, fields = self._failed
             try:
@@ -185,25 +269,24 @@ class Worker:
                     await self._release_held()
             self._failed = None
 
-    async def _acknowledge(self) -> None:
+    async def acknowledge(self, watch: Watch | None = None) -> None:
         if ids := list(self._done):
-            await self._post("ack", ids=ids)
+            await self._post("ack", watch, ids=ids)
             self._done.difference_update(ids)
 
-    async def _extend(self) -> None:
-        if held := self._open:  # The next take may replace self._open meanwhile.
-            for lost in (await self._post("extend", ids=list(held)))["ignored"]:
+    async def _extend(self, watch: Watch | None = None) -> None:
+        held = self._open  # The next take may replace self._open meanwhile.
+        if ids := list(held):
+            for lost in (await self._post("extend", watch, ids=ids))["ignored"]:
                 held.pop(lost, None)
+            self._extended_s = time.monotonic()
 
-    async def _keep_alive(self, ack_wait: str) -> None:
-        short = re.fullmatch(r"(\d+)(m?)s", ack_wait)
-        ack_wait_s = int(short[1]) / (1000 if short[2] else 1) if short else math.inf
-        while True:
-            await asyncio.sleep(min(EXTEND_S_MAX, ack_wait_s / 3))
-            if self._open:
-                with suppress(TidemarkError):  # The next round retries, and a lasting failure ends the next take.
-                    await self._extend()
-                    await self._acknowledge()
+    async def _keep_alive(self) -> None:
+        if self._open:
+            watch = Watch(None, lambda: not self._open)
+            with suppress(TidemarkError, Stopped):  # The next round retries, and a lasting failure ends the next take.
+                await self._extend(watch)
+                await self.acknowledge(watch)
 
     async def _leave(self, forget: bool) -> None:
         """Returns the events that no handler has got, without counting their delivery."""
@@ -216,32 +299,25 @@ class Worker:
 
     async def _release_held(self) -> int:
         params = {"consumer": self._consumer, "limit": 10_000}
-        pending = await self._connection.once("GET", f"{self._path}/pending", params=params)
+        pending = await self._connection.once("GET", target_of(f"{self._path}/pending", params), self._watch)
         if ids := [event["id"] for event in pending["events"] if event["state"] == "held"]:
             await self._post("release", ids=ids, delay="0s")
         return len(ids)
 
     async def _close(self) -> None:
+        self._watch = Watch()
+        limit_s = min(VERB_S, self._connection.endpoint.retry_for)
         try:
-            await retry(lambda: self._leave(forget=not self._named), min(VERB_S, self._connection.retry_for))
+            await self._connection.retry(lambda: self._leave(forget=not self._named), limit_s, self._watch)
         except NotFound:
             pass
         except TidemarkError as error:
             log.warning("%s redelivers this worker's events after ack_wait: %s", self._label, error)
 
-    async def _post(self, verb: str, **fields: object) -> Json:
+    async def _post(self, verb: str, watch: Watch | None = None, /, **fields: object) -> Json:
         body = {"consumer": self._consumer, **fields}
-        return await self._connection.once("POST", f"{self._path}/{verb}", json=body, timeout=VERB_S)
+        return await self._connection.once("POST", f"{self._path}/{verb}", watch or self._watch, body, VERB_S)
 
     async def _persist(self, attempt: Callable[[], Awaitable[T]]) -> T:
         """Retries until the call succeeds, is refused for good, or the worker is stopped."""
-        trying = asyncio.create_task(retry(attempt, math.inf))
-        try:
-            while True:
-                await asyncio.wait([trying], timeout=STOP_POLL_S)
-                if trying.done():
-                    return trying.result()
-                if self._stop.is_set():
-                    raise _Stopped
-        finally:
-            await asyncio.wait([cancel(trying)])
+        return await self._connection.retry(attempt, math.inf, self._watch)

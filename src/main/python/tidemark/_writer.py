@@ -1,246 +1,356 @@
-"""Appends: stored once, and for each stream in the order of the calls."""
+"""Decides when appends are sent, and on which route.
+
+Each stream has one batch under way, so its calls are stored in their order. A lane with calls is in one place: it waits
+for a route, is part of a request, or pauses before a retry. Senders are threads or tasks that live while lanes wait.
+"""
 
 import asyncio
 import itertools
+import threading
 import time
-import uuid
-from collections import OrderedDict, deque
-from collections.abc import Awaitable, Coroutine, Iterable, Mapping
+from collections import Counter, OrderedDict
+from concurrent.futures import InvalidStateError
 from dataclasses import dataclass, field
-from datetime import timedelta
-from typing import Any, TypedDict
+from functools import partial
 
-from ._connection import Backoff, Connection, log
-from ._errors import NotFound, StreamReplaced, TidemarkError, Unavailable, is_absent_stream
-from ._many import ManyWriter
-from ._values import Appended
-from ._wire import BYTES, Json, cursor_at, encode, generation_of, is_final, path_of, written
+from ._append import Append
+from ._batches import (
+    BATCH_BYTES_MAX,
+    BATCH_EVENTS_MAX,
+    PART_BYTES_MAX,
+    Batch,
+    Lane,
+    Outcomes,
+    Producer,
+    doubtful,
+    parts_in,
+    shared_request,
+)
+from ._connection import REQUESTS_MAX, Connection, renewing
+from ._errors import TidemarkError, Unavailable, closed_error
+from ._runtime import Watch, log
+from ._wire import Json
 
-SHARED_EVENTS_MAX = 500
-SHARED_BYTES_MAX = 256 << 10
+# Streams begin to share requests when so many have their own.
+OWN_REQUESTS_BEFORE_SHARING = 4
+SHARED_REQUESTS_MAX = 4
+SHARED_PARTS_MAX = 256
+SHARED_EVENTS_MAX = 5000
+SHARED_BYTES_MAX = 512 << 10
+REFUSED_S = 300.0
 WAITING_BYTES_MAX = 256 << 20
-CALL_OVERHEAD_BYTES = 1 << 10
-REMEMBERED_STREAMS_MAX = 10_000
+TICK_S = 0.02
+STREAMS_SHOWN_MAX = 5
 
 
-class WriteOptions(TypedDict, total=False):
-    if_match: str | None
-    if_empty: bool | None
-    fail_if_replaced: bool | None
-    expire_after: str | timedelta | None
-    finish_after_idle: str | timedelta | None
+@dataclass(eq=False)
+class _Route:
+    """The streams' own routes, or the shared one."""
 
+    requests_max: int
+    waiting: OrderedDict[Lane, None] = field(default_factory=OrderedDict)
+    under_way: dict[Lane, list[Batch]] = field(default_factory=dict)
+    """The requests, each by its first lane."""
+    sender_starts: bool = False
 
-class AppendOptions(WriteOptions, total=False):
-    content_type: str | None
-    finish: str | bool | None
+    def load(self) -> int:
+        return len(self.waiting) + len(self.under_way)
 
-
-class Append:
-    """One call. Its values are encoded at once, so that the caller may change them afterwards."""
-
-    def __init__(self, stream: str, values: Iterable[object], options: AppendOptions) -> None:
-        if unknown := options.keys() - AppendOptions.__annotations__.keys():
-            raise TypeError(f"unknown option {min(unknown)!r}; allowed are {', '.join(AppendOptions.__annotations__)}")
-        if isinstance(values, (str, Mapping, *BYTES)):
-            raise TypeError(f"append_all takes a list of values, not one {type(values).__name__}")
-        values = list(values)
-        finish = options.get("finish")
-        if isinstance(finish, bool):
-            finish = "done" if finish else None
-        if not isinstance(finish, str | None):
-            raise TypeError(f"finish must be a reason, a bool or None, not {finish!r}")
-        if not values and finish is None:
-            raise ValueError("there is nothing to append")
-        self.stream = stream
-        self.path = path_of(stream, "events")
-        self.count = len(values)
-        self.strict = bool(options.get("fail_if_replaced"))
-        lifetimes = {name: options.get(name) for name in ("expire_after", "finish_after_idle")}
-        self.params = written({"finish": finish, **lifetimes})
-        media_type, self.body = encode(values, options.get("content_type"))
-        self.headers = {"Content-Type": media_type}
-        if (last := options.get("if_match")) is not None:
-            if not (last.isascii() and last.isalnum()):
-                raise ValueError(f"if_match must be an id or a cursor, not {last!r}")
-            self.headers["If-Match"] = f'"{last}"'
-        if options.get("if_empty"):
-            self.headers["If-None-Match"] = "*"
-        self.alone = finish is not None or last is not None or bool(options.get("if_empty"))
-        self.weight = len(self.body) + CALL_OVERHEAD_BYTES
-        self.called_s = time.monotonic()
-
-    def goes_with(self, other: "Append") -> bool:
-        alike = (self.params, self.headers, self.strict) == (other.params, other.headers, other.strict)
-        return alike and not self.alone and not other.alone
-
-
-_Call = tuple[Append, asyncio.Future[Appended]]
-
-
-@dataclass
-class _Lane:
-    """The waiting calls of one stream, and what its last response said."""
-
-    waiting: deque[_Call] = field(default_factory=deque)
-    cursor: str = ""
-    stored_s: float = 0
-    hinted: bool = False
-    replaced: bool = False
-
-    def next_request(self) -> list[_Call]:
-        """Takes the next call, and those after it that can share its request."""
-        calls = [self.waiting.popleft()]
-        first = calls[0][0]
-        events, size = first.count, len(first.body)
-        # In other streams, each call's own cursor can't be derived from a shared response.
-        while self.waiting and is_final(self.cursor):
-            append = self.waiting[0][0]
-            events, size = events + append.count, size + len(append.body)
-            if not append.goes_with(first) or events > SHARED_EVENTS_MAX or size > SHARED_BYTES_MAX:
-                break
-            calls.append(self.waiting.popleft())
-        return calls
+    def has_slot(self) -> bool:
+        return len(self.under_way) < self.requests_max
 
 
 class Writer:
-    """Has one request under way for each stream."""
+    """One lock guards all state, and is never held during I/O."""
 
     def __init__(self, connection: Connection) -> None:
-        self.connection = connection
-        self.many = ManyWriter(connection)
-        self._producer = f"python-{uuid.uuid4()}"
-        self._epochs = itertools.count()
-        self._busy: dict[str, tuple[_Lane, asyncio.Task[None]]] = {}
-        self._idle: OrderedDict[str, _Lane] = OrderedDict()
-        self._waiting_bytes = 0
+        self.producer = Producer()
+        self.open: OrderedDict[Append, None] = OrderedDict()
+        """The calls without an outcome, oldest first."""
+        self.open_bytes = 0
+        self._connection = connection
+        self._timeout_s = connection.endpoint.timeout
+        self._lock = threading.RLock()
+        self._lanes: dict[str, Lane] = {}
+        self._own = _Route(REQUESTS_MAX)
+        self._shared = _Route(SHARED_REQUESTS_MAX)
+        self._sent: set[Lane] = set()
+        self._paused: set[Lane] = set()
+        self._ticks = False
+        self._announced = False
+        self._refused_until_s = 0.0
 
-    def store_in_turn(self, append: Append) -> Coroutine[Any, Any, Appended]:
-        """Takes a place in the order now. A plain coroutine would take it only when its task starts."""
+    def add(self, call: Append) -> None:
+        """Gives a call its place in the order. A sender completes its outcome."""
+        with self._lock:
+            self._place(self._admit(call))
+            self._wake()
+
+    async def lead(self, call: Append) -> None:
+        """Like `add`, but the caller makes the first try itself if the call needn't wait."""
+        led: Lane | None = None
         try:
-            asyncio.get_running_loop()
-        except RuntimeError:
-            return self.store(append)
-        return _stored(self._enqueue(append))
+            with self._lock:
+                is_first = call.stream not in self._lanes
+                lane = self._admit(call)
+                if not (is_first and self._route_of(lane) is self._own and self._own.load() < REQUESTS_MAX):
+                    self._place(lane)
+                    self._wake()
+                    return
+                led = lane
+                batches = self._own.under_way[lane] = [self._batch_of(lane, lane.next_calls(0, 0))]
+            await self._send(self._own, batches, goes_on=False)
+        except BaseException:
+            # A signal's exception can come between any two steps. The stream's other calls must go on.
+            with self._lock:
+                if led and (request := self._own.under_way.get(led)) and request[0].calls[0] is call:
+                    del self._own.under_way[led]
+                if led and not any(batch.lane is led for batch in self._batches_under_way()):
+                    self._sent.discard(led)
+            raise
 
-    async def store(self, append: Append) -> Appended:
-        return await self._enqueue(append)
+    def give_up(self, call: Append) -> None:
+        """Forgets a call whose caller was interrupted. Retries end when all calls of their batch are given up."""
+        self._complete([(call, TidemarkError("the call was interrupted", stored="unknown"))])
+        with self._lock:
+            if lane := self._lanes.get(call.stream):
+                self._place(lane)
+            self._wake()
 
-    async def delete(self, stream: str) -> bool:
-        if stream in self._busy:
-            await asyncio.wait([self._busy[stream][1]])
-        existed = True
-        try:
-            await self.connection.call("DELETE", path_of(stream))
-        except NotFound as error:
-            if not is_absent_stream(error):
-                raise
-            existed = False
-        self._idle.pop(stream, None)
-        return existed
+    def open_calls(self, stream: str | None = None) -> list[Append]:
+        with self._lock:
+            return [call for call in self.open if stream in (None, call.stream)]
 
-    async def close(self) -> None:
-        """Waits for all appends, and closes the connection."""
-        try:
-            await self.many.drain()
-            while self._busy:
-                await asyncio.wait([task for _, task in self._busy.values()])
-        finally:
-            await self.connection.close()
+    def is_idle(self) -> bool:
+        return not self._lanes
 
-    def _enqueue(self, append: Append) -> asyncio.Future[Appended]:
-        if self._waiting_bytes > WAITING_BYTES_MAX:
+    def forget(self, stream: str) -> None:
+        with self._lock:
+            self.producer.idle.pop(stream, None)
+
+    async def assist(self) -> None:
+        """Does the senders' work if they can't start, as while Python shuts down."""
+        with self._lock:
+            if self._wake():
+                return
+        self._tick()
+        await self._send_all(self._own)
+        await self._send_all(self._shared)
+
+    def abandon(self, cause: str = "the event loop has ended; await the appends, or aclose") -> None:
+        """Fails all calls, and warns of them, because their callers may be gone."""
+        with self._lock:
+            outcomes: Outcomes = [(call, self._failure_of(call, closed_error())) for call in self.open]
+            for held in (self._lanes, self._sent, self._paused):
+                held.clear()
+            self._own, self._shared, self._ticks = _Route(REQUESTS_MAX), _Route(SHARED_REQUESTS_MAX), False
+        self._complete(outcomes)
+        events: Counter[str] = Counter()
+        for call, _ in outcomes:
+            events[call.stream] += call.count + call.terms.finishes
+        warn_of_unsent(events, cause)
+
+    # These need the lock.
+
+    def _admit(self, call: Append) -> Lane:
+        if self.open_bytes > WAITING_BYTES_MAX:
             raise Unavailable(f"more than {WAITING_BYTES_MAX >> 20} MiB of appends are waiting; await some first")
-        self._waiting_bytes += append.weight
-        if append.stream not in self._busy:
-            lane = self._idle.pop(append.stream, None) or _Lane()
-            self._busy[append.stream] = lane, asyncio.create_task(self._drain(append.stream, lane))
-        result: asyncio.Future[Appended] = asyncio.Future()
-        self._busy[append.stream][0].waiting.append((append, result))
-        return result
+        if not (lane := self._lanes.get(call.stream)):
+            known = self.producer.idle.pop(call.stream, None)
+            lane = self._lanes[call.stream] = known or Lane(call.stream)
+        self.open[call] = None
+        self.open_bytes += call.weight
+        lane.waiting.append(call)
+        return lane
 
-    async def _drain(self, stream: str, lane: _Lane) -> None:
-        try:
-            await asyncio.sleep(0)  # An eager task factory starts this before the first call is queued.
-            while lane.waiting:
-                calls = lane.next_request()
-                await self._settle(lane, calls)
-                self._waiting_bytes -= sum(append.weight for append, _ in calls)
-        finally:
-            del self._busy[stream]
-            self._idle[stream] = lane
-            if len(self._idle) > REMEMBERED_STREAMS_MAX:
-                self._idle.popitem(last=False)
+    def _release(self, call: Append) -> None:
+        if call in self.open:
+            del self.open[call]
+            self.open_bytes = self.open_bytes - call.weight if self.open else 0
 
-    async def _settle(self, lane: _Lane, calls: list[_Call]) -> None:
-        """Gives each call its own result or failure."""
-        calls = [(append, result) for append, result in calls if not result.cancelled()]
-        if not calls:
+    def _shares(self) -> bool:
+        return self._announced and time.monotonic() >= self._refused_until_s
+
+    def _route_of(self, lane: Lane) -> _Route:
+        is_busy = self._shared.load() or self._own.load() >= OWN_REQUESTS_BEFORE_SHARING
+        return self._shared if is_busy and self._shares() and lane.may_share() else self._own
+
+    def _place(self, lane: Lane) -> None:
+        """Puts a lane where it belongs, unless it has a place."""
+        if lane in self._sent or lane in self._own.waiting or lane in self._shared.waiting or lane in self._paused:
             return
-        try:
-            outcomes = await self._store(lane, [append for append, _ in calls])
-        except Exception as error:
-            refused = isinstance(error, TidemarkError) and error.status in (400, 413, 415) and error.stored == "no"
-            for append, result in calls:
-                if refused and len(calls) > 1:
-                    await self._settle(lane, [(append, result)])
-                elif not result.cancelled():
-                    result.set_exception(error)
-        else:
-            for (_, result), outcome in zip(calls, outcomes, strict=True):
-                if not result.cancelled():
-                    result.set_result(outcome)
+        if lane.batch and lane.batch.is_given_up():
+            for call in lane.batch.calls:
+                self._release(call)
+            lane.batch = None
+        if lane.batch and lane.batch.due_s > time.monotonic():
+            self._paused.add(lane)
+        elif lane.batch or lane.waiting:
+            self._route_of(lane).waiting[lane] = None
+        elif self._lanes.pop(lane.stream, None):
+            self.producer.remember(lane)
 
-    async def _store(self, lane: _Lane, appends: list[Append]) -> list[Appended]:
-        first = appends[0]
-        warning = f"stream {first.stream!r} has expired or was deleted; the new one lacks the earlier events"
-        if lane.replaced and first.strict:
-            raise StreamReplaced(warning)
-        # An outage counts against all calls that wait, but a long queue doesn't.
-        waited_s = time.monotonic() - max(appends[-1].called_s, lane.stored_s)
-        response = await self._send(appends, Backoff(self.connection.retry_for - waited_s))
-        cursor = response["cursor"]
-        replaced = bool(lane.cursor) and generation_of(lane.cursor) != generation_of(cursor)
-        lane.cursor, lane.stored_s, lane.replaced = cursor, time.monotonic(), replaced and first.strict
-        if lane.replaced:
-            raise StreamReplaced(warning, stored="yes")
-        if replaced:
-            log.warning("%s", warning)
-        if "hint" in response and not lane.hinted:
-            lane.hinted = True
-            log.warning("stream %r: %s", first.stream, response["hint"])
-        if len(appends) == 1:
-            return [Appended(response["count"], response["first"], response["last"], cursor)]
-        ids = iter(response["ids"])
-        shares = [list(itertools.islice(ids, append.count)) for append in appends]
-        return [Appended(len(own), own[0], own[-1], cursor_at(own[-1], cursor)) for own in shares]
+    def _wake(self, but: _Route | None = None) -> bool:
+        """Starts the jobs that are needed. False if one can't start."""
+        spawn, started = self._connection.runtime.spawn, True
+        for route in (self._own, self._shared):
+            if route.waiting and not route.sender_starts and route is not but and route.has_slot():
+                started = route.sender_starts = spawn(partial(self._send_all, route), self.abandon)
+        if not self._ticks and self._needs_ticks():
+            started = self._ticks = spawn(self._keep_time, self.abandon)
+        return started
 
-    async def _send(self, appends: list[Append], backoff: Backoff) -> Json:
-        first = appends[0]
-        params = first.params | ({"ids": True} if len(appends) > 1 else {})
-        body = b"\n".join(append.body for append in appends)
-        # With an epoch for each request, the server also refuses the late copy of a request that was given up.
-        identity = {"Producer-Id": self._producer, "Producer-Epoch": str(next(self._epochs)), "Producer-Seq": "0"}
-        in_doubt = False
-        while True:
-            try:
-                async with self.connection.slots:
-                    headers = first.headers | identity
-                    response = await self.connection.once(
-                        "POST", first.path, params=params, headers=headers, content=body
-                    )
-                if "last" not in response:
-                    raise TidemarkError("the response isn't an acknowledgement; check the URL", stored="unknown")
-                return response
-            except TidemarkError as error:
-                in_doubt |= error.stored != "no"
-                if in_doubt:
-                    error.stored, error.args = "unknown", (f"{error}; the events may have been stored",)
-                elif error.kind == "too_many_producers" and "Producer-Id" in identity:
-                    identity = {"Idempotency-Key": str(uuid.uuid4())}
+    def _needs_ticks(self) -> bool:
+        return bool(self._paused or (self._timeout_s and self._lanes))
+
+    def _batch_of(self, lane: Lane, calls: list[Append]) -> Batch:
+        self._sent.add(lane)
+        lane.batch = lane.batch or Batch(lane, calls, self.producer, self._connection)
+        return lane.batch
+
+    def _batches_under_way(self) -> list[Batch]:
+        return [*itertools.chain(*self._own.under_way.values(), *self._shared.under_way.values())]
+
+    def _take(self, route: _Route) -> list[Batch]:
+        """The batches of the route's next request, if it may have one."""
+        batches: list[Batch] = []
+        shared = route is self._shared
+        parts_max, bytes_max = (SHARED_PARTS_MAX, PART_BYTES_MAX) if shared else (1, BATCH_BYTES_MAX)
+        events_left, bytes_left = SHARED_EVENTS_MAX, SHARED_BYTES_MAX
+        for lane in list(itertools.islice(route.waiting, parts_max)):
+            if batches:
+                first = lane.waiting[0]
+                is_alike = first.terms.query == batches[0].calls[0].terms.query
+                if not is_alike or first.count > events_left or len(first.body) > bytes_left:
                     continue
-                await backoff.pause(error)
+            del route.waiting[lane]
+            calls = self._wanted(lane, min(BATCH_EVENTS_MAX, events_left), min(bytes_max, bytes_left))
+            if calls or (lane.batch and not lane.batch.is_given_up()):
+                batches.append(self._batch_of(lane, calls))
+                events_left -= sum([call.count for call in calls])
+                bytes_left -= len(batches[-1].body)
+            else:
+                self._place(lane)
+        if batches:
+            route.under_way[batches[0].lane] = batches
+        return batches
+
+    def _wanted(self, lane: Lane, events_max: int, bytes_max: int) -> list[Append]:
+        """The calls of a new batch, without those that were cancelled."""
+        calls = []
+        for call in lane.next_calls(events_max, bytes_max) if lane.waiting and not lane.batch else ():
+            if call.outcome.done():
+                self._release(call)
+            else:
+                calls.append(call)
+        return calls
+
+    def _announce(self, announced: bool) -> None:
+        """Notes whether the server takes shared requests, and moves the lanes that wait."""
+        announced &= self._connection.endpoint.share_requests
+        if announced != self._announced:
+            self._announced = announced
+            route = self._own if announced else self._shared
+            lanes, route.waiting = route.waiting, OrderedDict()
+            for lane in lanes:
+                self._place(lane)
+
+    def _failure_of(self, call: Append, error: TidemarkError) -> TidemarkError:
+        """The error for a call that ends before its batch."""
+        lane = self._lanes.get(call.stream)
+        if not lane:
+            return doubtful(error)
+        if lane.batch and lane.batch.failure:
+            error.args = (f"{error}, after: {lane.batch.failure}",)
+        is_sent = lane.batch and (lane.batch.in_doubt or lane in self._sent) and call in lane.batch.calls
+        return doubtful(error) if is_sent else error
+
+    # These take the lock.
+
+    async def _send_all(self, route: _Route) -> None:
+        renewing.set(None)  # A token function may have started this sender.
+        while True:
+            with self._lock:
+                route.sender_starts = False
+                batches: list[Batch] = []
+                while not batches and route.waiting and route.has_slot():
+                    batches = self._take(route)
+                self._wake()
+            if not batches:
+                return
+            await self._send(route, batches, goes_on=True)
+
+    async def _send(self, route: _Route, batches: list[Batch], goes_on: bool) -> None:
+        """Makes one try. `goes_on` means that this sender takes the route's next request."""
+        shared = route is self._shared
+        watch = Watch(self._timeout_s, lambda: all(batch.is_given_up() for batch in batches))
+        announced: bool | None = None
+        failed = False
+        try:
+            request = shared_request(batches, watch) if shared else batches[0].request(watch)
+            fields, response = await self._connection.exchange(request)
+            parts: list[Json | Exception] = parts_in(fields, len(batches)) if shared else [fields]
+            announced = response.header("Tidemark-Parts") == "1"
+        except Exception as error:
+            parts, failed = [error] * len(batches), True
+            if shared and isinstance(error, TidemarkError) and error.status not in (401, 408, 429):
+                announced = False
+                if not error.retryable:
+                    self._refused_until_s = time.monotonic() + REFUSED_S
+        outcomes: Outcomes = []
+        with self._lock:
+            if route is not self._own and route is not self._shared:
+                return  # Abandoned meanwhile.
+            del route.under_way[batches[0].lane]
+            if announced is not None:
+                self._announce(announced)
+            for batch, part in zip(batches, parts, strict=True):
+                outcomes += batch.note(part, is_final=not (shared and (failed or isinstance(part, Unavailable))))
+                self._sent.discard(batch.lane)
+                self._place(batch.lane)
+            self._wake(but=route if goes_on else None)
+        self._complete(outcomes)
+
+    def _complete(self, outcomes: Outcomes) -> None:
+        for call, outcome in outcomes:
+            try:
+                if isinstance(outcome, Exception):
+                    call.outcome.set_exception(outcome)
+                else:
+                    call.outcome.set_result(outcome)
+            except (InvalidStateError, asyncio.InvalidStateError):
+                pass  # Cancelled, or out of time.
+        with self._lock:
+            for call, _ in outcomes:
+                self._release(call)
+
+    async def _keep_time(self) -> None:
+        while True:
+            await self._connection.runtime.sleep(TICK_S)
+            self._tick()
+            with self._lock:
+                self._ticks = self._needs_ticks()
+                if not self._ticks:
+                    return
+
+    def _tick(self) -> None:
+        """Ends the pauses that are over, and the calls that are out of time."""
+        now_s = time.monotonic()
+        with self._lock:
+            if limit_s := self._timeout_s:
+                overdue = itertools.takewhile(lambda call: now_s - call.called_s >= limit_s, self.open)
+                message = f"the timeout of {limit_s} s is over"
+                # Under the lock, so that no call is sent after it was reported as unsent.
+                self._complete([(call, self._failure_of(call, Unavailable(message))) for call in overdue])
+            for lane in list(self._paused):
+                if not lane.batch or lane.batch.due_s <= now_s or lane.batch.is_given_up():
+                    self._paused.discard(lane)
+                    self._place(lane)
+            self._wake()
 
 
-async def _stored(result: Awaitable[Appended]) -> Appended:
-    return await result
+def warn_of_unsent(events: Counter[str], cause: str) -> None:
+    if events:
+        shown = [f"{count} of stream {stream!r}" for stream, count in events.most_common(STREAMS_SHOWN_MAX)]
+        more = ", ..." if len(events) > STREAMS_SHOWN_MAX else ""
+        log.warning("%d events are unsent or unconfirmed (%s%s): %s", events.total(), ", ".join(shown), more, cause)

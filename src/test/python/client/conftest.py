@@ -4,13 +4,16 @@ import os
 import signal
 import socket
 import subprocess
+import sys
+import textwrap
 import uuid
 from pathlib import Path
 
-import httpx
 import pytest
+from relay import Relay
 
 import tidemark
+from tidemark._endpoint import httpx
 
 
 @pytest.fixture(scope="session")
@@ -62,3 +65,27 @@ def api(url, stream):
         return response.content and response.json()
 
     return call
+
+
+@pytest.fixture
+def relay(url):
+    with Relay(url) as relay:
+        yield relay
+
+
+@pytest.fixture
+def data(client):
+    return lambda stream: [event.data for event in client.read(stream)]
+
+
+@pytest.fixture
+def program(url, stream):
+    """Runs code that has `tidemark`, `url` and `stream`, and returns all its output."""
+
+    def run(code, first=""):
+        code = f"{first}\nimport tidemark\nurl, stream = {url!r}, {stream!r}\n{textwrap.dedent(code)}"
+        ended = subprocess.run([sys.executable, "-c", code], capture_output=True, text=True)
+        assert ended.returncode == 0, ended.stderr
+        return ended.stdout + ended.stderr
+
+    return run

@@ -60,3 +60,14 @@ def test_a_huge_integer_keeps_its_value():
 def test_a_name_cannot_lead_to_another_route(name):
     with pytest.raises(ValueError, match="name"):
         _wire.path_of("s", "groups", name)
+
+
+def test_a_page_gives_each_event_its_own_text_and_a_cut_one_fails():
+    for seed in SEEDS:
+        rng = random.Random(seed)
+        events = [{"id": text(rng), "data": {"a": 1, "data": [text(rng)]}} for _ in range(rng.randrange(5))]
+        page = _wire.json_of({"events": events, "cursor": "c"})
+        expected = [event | {"raw": _wire.json_of(event["data"]).decode()} for event in events]
+        assert _wire.parse_page(page) == {"events": expected, "cursor": "c"}, seed
+        with pytest.raises(TidemarkError):
+            _wire.parse_page(page[: rng.randrange(len(page))])

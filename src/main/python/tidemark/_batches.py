@@ -1,0 +1,204 @@
+"""The calls of one stream, the requests that carry them, and the meaning of each response. Nothing here waits."""
+
+import itertools
+import time
+import uuid
+from collections import OrderedDict, deque
+from collections.abc import Sequence
+
+from ._append import Append
+from ._connection import Backoff, Connection
+from ._errors import StreamReplaced, TidemarkError, error_of, no_acknowledgement
+from ._runtime import Request, Watch
+from ._values import Appended
+from ._wire import PARTS, Json, cursor_at, generation_of, json_of
+
+BATCH_EVENTS_MAX = 1000
+BATCH_BYTES_MAX = 256 << 10
+PART_BYTES_MAX = 64 << 10
+REMEMBERED_STREAMS_MAX = 10_000
+
+Outcomes = list[tuple[Append, Appended | Exception]]
+
+
+class Producer:
+    """A writer as the server knows it. Its name picks the stripe or member, which keeps the order."""
+
+    def __init__(self) -> None:
+        self.name = f"python-{uuid.uuid4()}"
+        # With an epoch for each request, the server also refuses the late copy of a request that was given up.
+        self.epochs = itertools.count()
+        self.idle: OrderedDict[str, Lane] = OrderedDict()
+
+    def headers(self, epoch: int) -> dict[str, str]:
+        return {"Producer-Id": self.name, "Producer-Epoch": str(epoch), "Producer-Seq": "0"}
+
+    def remember(self, lane: "Lane") -> None:
+        self.idle[lane.stream] = lane
+        if len(self.idle) > REMEMBERED_STREAMS_MAX:
+            self.idle.popitem(last=False)
+
+
+class Lane:
+    """The waiting calls of one stream, its one batch, and what its last response said."""
+
+    def __init__(self, stream: str) -> None:
+        self.stream = stream
+        self.waiting: deque[Append] = deque()
+        self.batch: Batch | None = None
+        self.calls_max = BATCH_EVENTS_MAX
+        self.cursor = ""
+        self.stored_s = 0.0
+        self.hinted = False
+        self.replaced = False
+
+    def may_share(self) -> bool:
+        """A retry takes the stream's own route, so that an unreachable shard holds up no other stream."""
+        if self.batch:
+            return False
+        first = self.waiting[0]
+        return not first.terms.alone and not first.terms.strict and len(first.body) <= PART_BYTES_MAX
+
+    def next_calls(self, events_max: int, bytes_max: int) -> list[Append]:
+        """Takes the next call, and those after it that can share its body."""
+        first = self.waiting.popleft()
+        calls, events, size = [first], first.count, len(first.body)
+        while self.waiting and len(calls) < self.calls_max:
+            call = self.waiting[0]
+            events, size = events + call.count, size + len(call.body) + 1
+            if not call.goes_with(first) or events > events_max or size > bytes_max:
+                break
+            calls.append(self.waiting.popleft())
+        return calls
+
+
+class Batch:
+    """Calls that are stored together. Each try has the same bytes and epoch, on either route."""
+
+    def __init__(self, lane: Lane, calls: list[Append], producer: Producer, connection: Connection) -> None:
+        self.lane = lane
+        self.calls = calls
+        self.body = b"\n".join([call.body for call in calls])
+        self.in_doubt = False
+        self.failure: TidemarkError | None = None
+        self.due_s = 0.0
+        self._producer = producer
+        self._connection = connection
+        self._epoch = next(producer.epochs)
+        self._key: str | None = None
+        # An outage counts against all calls that wait, but a long queue doesn't.
+        waited_s = time.monotonic() - max(calls[-1].called_s, lane.stored_s)
+        self._backoff = Backoff(connection, connection.endpoint.retry_for - waited_s)
+
+    def is_given_up(self) -> bool:
+        return all(call.outcome.done() for call in self.calls)
+
+    def request(self, watch: Watch) -> Request:
+        """The request on the stream's own route. Raises if none may be sent."""
+        first = self.calls[0]
+        if self.lane.replaced and first.terms.strict:
+            raise StreamReplaced(self._replacement())
+        if self.failure and self._backoff.has_overslept():
+            raise self.failure
+        headers = {"Idempotency-Key": self._key} if self._key else self._producer.headers(self._epoch)
+        headers["Content-Type"] = first.media_type
+        headers.update(first.terms.conditions)
+        return Request("POST", first.path + _query([self]), headers, self.body, watch)
+
+    def part(self) -> bytes:
+        head = b'{"stream":%b,"producer":"%b","epoch":%d,"seq":0,"content_type":"%b","bytes":%d}\n'
+        name, media_type = self._producer.name.encode(), self.calls[0].media_type.encode()
+        return head % (json_of(self.lane.stream), name, self._epoch, media_type, len(self.body)) + self.body + b"\n"
+
+    def note(self, response: Json | Exception, is_final: bool) -> Outcomes:
+        """Takes the outcome of a try. Unless a failure is final, the own route is tried at once.
+
+        The batch stays with its lane if it needs another try.
+        """
+        if isinstance(response, dict):
+            try:
+                return self._stored(response)
+            except (LookupError, TypeError):
+                response = no_acknowledgement()
+        if not isinstance(response, TidemarkError):
+            return self._failed(response)
+        self.failure = response
+        self.in_doubt |= response.stored != "no"
+        if not is_final:
+            return []
+        if not self.in_doubt and response.kind == "too_many_producers" and not self._key:
+            self._key = str(uuid.uuid4())
+        elif not self.in_doubt and response.status in (400, 413, 415, 422) and len(self.calls) > 1:
+            # One call may be the cause, or their sum.
+            self.lane.batch, self.lane.calls_max = None, len(self.calls) // 2
+            self.lane.waiting.extendleft(reversed(self.calls))
+        elif (pause_s := self._backoff.next_pause_s(response)) is not None:
+            self.due_s = time.monotonic() + pause_s
+        else:
+            return self._failed(doubtful(response) if self.in_doubt else response)
+        return []
+
+    def _failed(self, failure: Exception) -> Outcomes:
+        self.lane.batch = None
+        return [(call, failure) for call in self.calls]
+
+    def _stored(self, response: Json) -> Outcomes:
+        lane, cursor = self.lane, response["cursor"]
+        outcomes = self._shares(Appended(response["count"], response["first"], response["last"], cursor), response)
+        replaced = bool(lane.cursor) and generation_of(lane.cursor) != generation_of(cursor)
+        lane.cursor, lane.stored_s, lane.replaced = cursor, time.monotonic(), replaced and self.calls[0].terms.strict
+        lane.batch, lane.calls_max = None, min(BATCH_EVENTS_MAX, lane.calls_max + lane.calls_max // 4 + 1)
+        if lane.replaced:
+            return self._failed(StreamReplaced(self._replacement(), stored="yes"))
+        if replaced:
+            self._warn(self._replacement())
+        if "hint" in response and not lane.hinted:
+            lane.hinted = True
+            self._warn(f"stream {lane.stream!r}: {response['hint']}")
+        return outcomes
+
+    def _shares(self, whole: Appended, response: Json) -> Outcomes:
+        if len(self.calls) == 1:
+            return [(self.calls[0], whole)]
+        if not (ids := response.get("ids")):  # The server may know only the range of a duplicate.
+            return [(call, Appended(call.count, whole.first, whole.last, whole.cursor)) for call in self.calls]
+        ends = itertools.accumulate(call.count for call in self.calls)
+        return [
+            (call, Appended(call.count, ids[end - call.count], ids[end - 1], cursor_at(ids[end - 1], whole.cursor)))
+            for call, end in zip(self.calls, ends, strict=True)
+        ]
+
+    def _warn(self, message: str) -> None:
+        if (warnings := self.calls[0].warnings) is not None:
+            warnings.append(message)
+        else:
+            self._connection.runtime.warn(message)
+
+    def _replacement(self) -> str:
+        return f"stream {self.lane.stream!r} has expired or was deleted; the new one lacks the earlier events"
+
+
+def doubtful(error: TidemarkError) -> TidemarkError:
+    copy = type(error)(f"{error}; the events may have been stored", error.problem, stored="unknown")
+    copy.__cause__ = error.__cause__
+    return copy
+
+
+def shared_request(batches: Sequence[Batch], watch: Watch) -> Request:
+    body = b"".join([batch.part() for batch in batches])
+    return Request("POST", "/v1/events" + _query(batches), {"Content-Type": PARTS}, body, watch)
+
+
+def parts_in(response: Json, count: int) -> list[Json | Exception]:
+    """The acknowledgement or the failure of each part."""
+    parts = response.get("streams")
+    if not isinstance(parts, list) or len(parts) != count or not all(isinstance(part, dict) for part in parts):
+        raise no_acknowledgement()
+    return [error_of(part["problem"]) if "problem" in part else part for part in parts]
+
+
+def _query(batches: Sequence[Batch]) -> str:
+    query = batches[0].calls[0].terms.query
+    if any(len(batch.calls) > 1 for batch in batches):
+        return f"{query}{'&' if query else '?'}ids=true"
+    return query

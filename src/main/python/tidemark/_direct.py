@@ -1,0 +1,196 @@
+"""Blocking HTTP without a proxy. `http.client` takes a fraction of the processor time of httpx, and logs nothing."""
+
+import http.client
+import io
+import select
+import socket
+import time
+from collections import deque
+from collections.abc import Callable
+from contextlib import suppress
+from typing import Any
+
+from ._endpoint import Endpoint
+from ._runtime import CONNECT_S, POLL_S, Broken, Request
+
+IDLE_S_MAX = 5.0
+CHUNK_BYTES = 64 << 10
+_FAILURES = (OSError, http.client.HTTPException)
+
+
+class DirectTransport:
+    """Takes no lock, so that a signal handler can make a request in the middle of another."""
+
+    def __init__(self, endpoint: Endpoint) -> None:
+        self._endpoint = endpoint
+        self._idle: deque[_Line] = deque()
+        self.closed = False
+
+    async def open(self, request: Request) -> "_Response":
+        line = self._reuse() or self._connect(request)
+        try:
+            return _Response(self, line, line.exchange(self, request, self._endpoint.prefix))
+        except BaseException as cause:
+            line.hang_up()
+            if isinstance(cause, _FAILURES):
+                raise Broken(cause, sent=True) from cause
+            raise
+
+    async def close(self) -> None:
+        self.closed = True
+        while line := self._reuse():
+            line.hang_up()
+
+    def keep(self, line: "_Line") -> None:
+        line.used_s = time.monotonic()
+        self._idle.append(line)
+        with suppress(IndexError):
+            if self.closed or line.used_s - self._idle[0].used_s > IDLE_S_MAX:
+                self._idle.popleft().hang_up()
+
+    def _reuse(self) -> "_Line | None":
+        try:
+            while not (line := self._idle.pop()).is_usable():
+                line.hang_up()
+        except IndexError:
+            return None
+        return line
+
+    def _connect(self, request: Request) -> "_Line":
+        endpoint = self._endpoint
+        limit_s = max(POLL_S, min(CONNECT_S, request.watch.left_s()))
+        try:
+            peer = socket.create_connection((endpoint.host, endpoint.port), limit_s)
+            peer.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
+            if endpoint.scheme == "https":
+                endpoint.tls.set_alpn_protocols(["http/1.1"])
+                peer = endpoint.tls.wrap_socket(peer, server_hostname=endpoint.host)
+        except OSError as cause:
+            raise Broken(cause, sent=False) from cause
+        peer.settimeout(POLL_S)
+        return _Line(peer, endpoint)
+
+
+class _Line:
+    """One connection."""
+
+    def __init__(self, peer: socket.socket, endpoint: Endpoint) -> None:
+        self._peer = peer
+        self._http = http.client.HTTPConnection(endpoint.host, endpoint.port)
+        self.used_s = 0.0
+
+    def exchange(self, transport: DirectTransport, request: Request, prefix: str) -> http.client.HTTPResponse:
+        self._http.sock = outgoing = _Outgoing(_WatchedSocket(self._peer, transport, request))
+        try:
+            self._http.request(request.method, prefix + request.target, request.body, request.headers)
+            outgoing.flush()
+            return self._http.getresponse()
+        finally:
+            self._http.sock = None
+
+    def is_usable(self) -> bool:
+        """An idle connection is readable only if the server has closed it."""
+        if time.monotonic() - self.used_s > IDLE_S_MAX:
+            return False
+        if not hasattr(select, "poll"):
+            return not select.select([self._peer], [], [], 0)[0]
+        poll = select.poll()
+        poll.register(self._peer, select.POLLIN)
+        return not poll.poll(0)
+
+    def hang_up(self) -> None:
+        self._peer.close()
+
+    __del__ = hang_up
+
+
+class _WatchedSocket(io.RawIOBase):
+    """Waits in short steps, so that a stop, a timeout or the client's end interrupts the wait."""
+
+    def __init__(self, peer: socket.socket, transport: DirectTransport, request: Request) -> None:
+        self._peer = peer
+        self._transport = transport
+        self._request = request
+        self._checked_s = time.monotonic()
+
+    def readable(self) -> bool:
+        return True
+
+    def readinto(self, buffer: Any) -> int:
+        return self._patiently(self._peer.recv_into, buffer)
+
+    def write(self, buffer: Any) -> int:
+        return self._patiently(self._peer.send, buffer)
+
+    def _patiently(self, step: Callable[[Any], int], buffer: Any) -> int:
+        began_s = now_s = time.monotonic()
+        while True:
+            if now_s - self._checked_s >= POLL_S:
+                self._checked_s = now_s
+                if self._transport.closed:
+                    raise ConnectionAbortedError("the client is closed")
+                self._request.watch.check()
+            try:
+                return step(buffer)
+            except TimeoutError as error:
+                now_s = time.monotonic()
+                if error.errno or now_s - began_s > self._request.silence_s:
+                    raise
+
+
+class _Outgoing:
+    """The socket as `http.client` sees it. Head and body go out together, so that the server wakes once."""
+
+    def __init__(self, watched: _WatchedSocket) -> None:
+        self._watched = watched
+        self._pieces: list[bytes] = []
+        self.sendall = self._pieces.append
+
+    def flush(self) -> None:
+        rest = memoryview(b"".join(self._pieces))
+        try:
+            while rest:
+                rest = rest[self._watched.write(rest[:CHUNK_BYTES]) :]
+        except OSError as error:
+            # A server that refuses a body may respond and hang up before its end.
+            if isinstance(error, TimeoutError):
+                raise
+
+    def makefile(self, _mode: str) -> io.BufferedIOBase:
+        return io.BufferedReader(self._watched)
+
+    def close(self) -> None:
+        """The response closes the connection."""
+
+
+class _Response:
+    def __init__(self, transport: DirectTransport, line: _Line, response: http.client.HTTPResponse) -> None:
+        self._transport = transport
+        self._line = line
+        self._response = response
+        self._whole = False
+        self.status = response.status
+
+    def header(self, name: str) -> str:
+        return self._response.headers.get(name, "")
+
+    async def read(self) -> bytes:
+        try:
+            body = self._response.read()
+        except _FAILURES as cause:
+            raise Broken(cause, sent=True) from cause
+        self._whole = True
+        return body
+
+    async def chunk(self) -> bytes:
+        try:
+            return self._response.read1(CHUNK_BYTES)
+        except _FAILURES as cause:
+            raise Broken(cause, sent=True) from cause
+
+    async def close(self) -> None:
+        if self._whole and not self._response.will_close:
+            self._transport.keep(self._line)
+        else:
+            self._response.close()
+            self._line.hang_up()

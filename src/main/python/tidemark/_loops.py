@@ -1,0 +1,114 @@
+"""The async client's part in each event loop."""
+
+import asyncio
+import os
+import threading
+import weakref
+from collections.abc import AsyncGenerator, Awaitable
+from contextlib import suppress
+
+from ._append import Append
+from ._connection import Connection
+from ._endpoint import Endpoint
+from ._many import Parts
+from ._session import Session
+from ._tasks import Tasks
+from ._values import Appended
+from ._waits import cancel
+from ._writer import warn_of_unsent
+
+
+class LoopSession(Session):
+    def __init__(self, endpoint: Endpoint) -> None:
+        self._tasks = Tasks()
+        super().__init__(endpoint, self._tasks)
+        self.loop = asyncio.get_running_loop()
+        self.pid = os.getpid()
+        self.readers: weakref.WeakSet[asyncio.Task[None]] = weakref.WeakSet()
+        self._many_tasks: set[asyncio.Task[dict[str, Appended]]] = set()
+
+    def append(self, call: Append) -> Awaitable[Appended]:
+        outcome: asyncio.Future[Appended] = self.loop.create_future()
+        call.outcome = outcome
+        self.writer.add(call)
+        return outcome
+
+    def append_many(self, parts: Parts) -> Awaitable[dict[str, Appended]]:
+        def ended(task: asyncio.Task[dict[str, Appended]]) -> None:
+            self._many_tasks.discard(task)
+            self.many.release(parts)
+            if task.cancelled():
+                warn_of_unsent(parts.open_events(), "append_many was cancelled")
+
+        self.many.admit(parts)
+        task = asyncio.create_task(self.many.settle(parts))
+        self._many_tasks.add(task)
+        task.add_done_callback(ended)
+        return task
+
+    def is_at_rest(self) -> bool:
+        return self.writer.is_idle() and not self.many.calls
+
+    async def close(self) -> None:
+        try:
+            await self.wind_down()
+        finally:
+            self.writer.abandon("the client is closed")
+            self.connection.closed = True
+            await asyncio.gather(*map(cancel, self.readers), return_exceptions=True)
+            await self._tasks.end_jobs()
+            await self.connection.close()
+
+
+class Loops:
+    """Connections belong to one event loop. Loops that run in turn pass the producers on, which keeps the order."""
+
+    def __init__(self, endpoint: Endpoint) -> None:
+        self._endpoint = endpoint
+        self._lock = threading.RLock()
+        self._sessions: dict[asyncio.AbstractEventLoop, LoopSession] = {}
+        self._last: LoopSession | None = None
+        self._closed = False
+
+    def __reduce__(self) -> tuple[object, ...]:
+        return Loops, (self._endpoint,)
+
+    def current(self) -> LoopSession:
+        loop, last = asyncio.get_running_loop(), self._last
+        if last and last.loop is loop and last.pid == os.getpid():
+            return last
+        with self._lock:
+            last, session = self._last, self._sessions.get(loop)
+            if not session or session.pid != os.getpid():
+                self._sessions = {other: kept for other, kept in self._sessions.items() if not other.is_closed()}
+                session = self._sessions[loop] = LoopSession(self._endpoint)
+                session.connection.at_loops_end = _closer(session.connection)
+            session.connection.closed |= self._closed
+            is_over = last and last.pid == session.pid and not last.loop.is_running() and last.is_at_rest()
+            if last and is_over and session.is_at_rest():
+                session.writer.producer, last.writer.producer = last.writer.producer, session.writer.producer
+                session.many.producer, last.many.producer = last.many.producer, session.many.producer
+            self._last = session
+            return session
+
+    async def close(self) -> None:
+        try:
+            await self.current().close()
+        finally:
+            self._closed = True
+
+
+def _closer(connection: Connection) -> AsyncGenerator[None, None]:
+    """Closes the sockets with their loop. An open generator is asyncio's only hook for that."""
+    transport = connection.transport
+
+    async def wait() -> AsyncGenerator[None, None]:
+        try:
+            yield
+        finally:
+            await transport.close()
+
+    waiting = wait()
+    with suppress(StopIteration):
+        waiting.asend(None).send(None)
+    return waiting
