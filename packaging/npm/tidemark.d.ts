@@ -186,6 +186,10 @@ export interface AppendOptions extends ServerOptions {
   sameStream?: boolean;
   /** Rejects with `queue_full` if the unanswered appends to all streams would hold more. 512 MiB by default; a call counts its length and 512. */
   maxQueuedBytes?: number;
+  /** False keeps this call on its stream's own route. By default, calls that wait share a request with those for other streams. */
+  shareRequests?: boolean;
+  /** Rejects with `append_timeout` after this time, even while a request is under way. No limit by default. */
+  timeoutMs?: number;
 }
 
 export interface Appended {
@@ -333,6 +337,8 @@ export interface ConsumeOptions<T = any> extends ServerOptions {
   consumer?: string;
   /** Most events that are taken at once. 1 by default. */
   max?: number;
+  /** Handlers that run at once, 1 to 256. Each is a consumer with its own `max`: `NAME`, `NAME-2` and so on. 1 by default. */
+  concurrency?: number;
   settings?: GroupChanges;
   /** A handler that takes longer has failed, and the worker goes on. The handler gets a signal as its second argument, and must stop by itself. */
   handlerTimeoutMs?: number;
@@ -397,6 +403,15 @@ export function read<T = any>(stream: string, options?: RangeOptions): AsyncGene
 
 /** Lists the streams that the token may read, by name. Throws if a part of a cluster stays unreachable. */
 export function listStreams(options?: ListOptions): AsyncGenerator<StreamInfo, void, undefined>;
+
+/** The settings of a stream by their names in the HTTP API, such as `expire_after`. */
+export type StreamSettings = Record<string, any>;
+
+/** Gets the settings of a stream. Rejects with status 404 if there is no such stream. */
+export function settings(stream: string, options?: PagingOptions): Promise<StreamSettings>;
+
+/** Changes some settings, and resolves with all. Null resets one. Creates the stream if necessary. */
+export function configure(stream: string, changes: StreamSettings, options?: PagingOptions): Promise<StreamSettings>;
 
 /** Deletes a stream, after this program's earlier appends to it. Makes one try, and rejects with status 404 if there is no such stream. */
 export function deleteStream(stream: string, options?: ServerOptions): Promise<void>;

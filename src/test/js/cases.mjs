@@ -695,3 +695,102 @@ export async function aWorkerFallsBackForAnOlderServer({ appendAll, consume, gro
   same(warnings, [`this older server counts a delivery for 1 untried events of '${stream}'`]);
   same((await group(stream, 'g', direct).pending()).events.map(event => event.state === 'held'), [false, false]);
 }
+
+// ---- shared requests, settings, and handlers side by side
+
+const isShared = address => address.pathname.endsWith('/v1/events');
+
+export async function sharedRequestsStoreOnceWhateverBefallsThem({ append, read }, stream, { direct }) {
+  const withASlowPart = async send => {
+    const answer = await send();
+    const [, ...others] = (await answer.json()).streams;
+    const headers = { 'Tidemark-Parts': '1' };
+    return Response.json({ streams: [{ problem: { status: 503, retryable: true, stored: 'unknown' } }, ...others] }, { headers });
+  };
+  const faults = {
+    none: [send => send(), 0],
+    slow: [withASlowPart, 1],
+    lost: [send => send().then(() => Promise.reject(new TypeError('lost'))), 8],
+    foreign: [send => send().then(() => Response.json({})), 8],
+    refused: [async () => new Response('', { status: 403 }), 8],
+  };
+  for (const [kind, [fault, retries]] of Object.entries(faults)) {
+    const requests = [];
+    // Each fault has a URL of its own, because the client remembers a refusal.
+    const options = { url: `${direct.url}/${kind}`, deadlineMs: 0 };
+    const proxy = (fetch, address, request) => {
+      const send = () => fetch(address.href.replace(options.url, direct.url), request);
+      requests.push(isShared(address));
+      return isShared(address) ? fault(send) : send();
+    };
+    const names = numbers(12).map(n => `${stream}/${kind}/ü${n}`);
+    const valuesOf = at => (at < 5 ? ['潮\n'] : ['🌊', 2, 3]);
+    const results = await replacing(globalThis, 'fetch', proxy, async () => {
+      await append(stream, 0, options);
+      await turn();
+      const typeOf = at => (at === 4 && kind !== 'none' ? 'text/plain' : null);
+      return Promise.all(names.flatMap((name, at) => valuesOf(at).map(value => append(name, value, { ...options, contentType: typeOf(at) }))));
+    });
+    const events = (await Promise.all(names.map(name => all(read(name, direct))))).flat();
+    same(events.map(event => event.data ?? event.text), numbers(12).flatMap(valuesOf));
+    same(results.map(result => result.cursor), events.map(event => event.cursor));
+    same([kind, requests.filter(Boolean).length, requests.length], [kind, 1, 6 + retries]);
+  }
+}
+
+export async function partsKeepTheirOwnFailuresAndOptions({ append, finish, settings }, stream, { direct }) {
+  await finish(stream, 'done', direct);
+  const shared = [];
+  const note = (fetch, address, request) => {
+    if (isShared(address)) shared.push(request.body.match(/"producer"/g).length);
+    return fetch(address, request);
+  };
+  const kinds = [{}, {}, {}, {}, {}, { token: 'other' }, { expireAfter: '1h' }, { shareRequests: false }, { ifEmpty: true }];
+  await turn();
+  const results = await replacing(globalThis, 'fetch', note, () => Promise.allSettled([
+    ...kinds.map((kind, n) => append(`${stream}/${n}`, n, { ...direct, ...kind })), append(stream, 1, direct), append('bad\0name', 1, direct)]));
+  same(results.map(({ reason }) => reason && [reason.status, reason.stored]), [...kinds.map(() => null), [409, 'no'], [400, 'no']]);
+  same([shared, (await settings(`${stream}/6`, direct)).expire_after], [[3, 1, 1], '1h']);
+}
+
+export async function aTimeoutEndsACallAndSaysWhetherItWasSent({ append, read }, stream, { direct }) {
+  const gate = signal();
+  const failures = await replacing(globalThis, 'fetch', (fetch, ...request) => gate.then(() => fetch(...request)), () => (
+    Promise.all([{ ifEmpty: true }, {}].map((options, n) => failureOf(append(stream, n, { ...direct, ...options, timeoutMs: 1 }))))));
+  gate.fire();
+  await append(stream, 2, direct);
+  same([failures.map(failure => failure.stored), await dataOf(read(stream, direct))], [['unknown', 'no'], [0, 2]]);
+}
+
+export async function valuesThatJsonLacksAreNamed({ appendAll }, stream, { direct }) {
+  same((await failureOf(appendAll(stream, [0, { n: 1n }], direct))).message.startsWith('the value at index 1'), true);
+  same(await warningsOf(() => appendAll(stream, [{ a: [NaN] }], direct)), ['an appended NaN is stored as null, because JSON lacks it']);
+}
+
+export async function settingsAreReadChangedAndReset({ configure, settings }, stream, { direct }) {
+  same((await failureOf(settings(stream, direct))).status, 404);
+  const before = await configure(stream, { live_max_events: 77 }, direct);
+  same((await configure(stream, { expire_after: '1h' }, direct)).expire_after, '1h');
+  await configure(stream, { expire_after: null }, direct);
+  same([await settings(stream, direct), before.live_max_events], [before, 77]);
+}
+
+export async function handlersRunSideBySideAndEndAsOne({ appendAll, consume, group }, stream, { direct }) {
+  await appendAll(stream, numbers(3), { ...direct, finish: 'done' });
+  const [together, seen] = [signal(), []];
+  const handler = () => (seen.push('event') === 4 ? together.fire() : together);
+  const options = { ...direct, concurrency: 3, consumer: 'w', onState: state => seen.push(state), onFinish: () => seen.push('finish') };
+  await consume(stream, 'g', handler, options).done;
+  same(seen, ['open', 'event', 'event', 'event', 'finish', 'ended']);
+  const { acknowledged, consumers } = await group(stream, 'g', direct).show();
+  same([acknowledged, consumers.map(consumer => consumer.name).sort()], [3, ['w', 'w-2', 'w-3']]);
+  same((await failureOf(consume(stream, 'g', handler, { ...options, max: -1 }).done)).status, 400);
+}
+
+export async function aWorkerWarnsWhenItCouldNotExtend({ append, consume }, stream, { direct }) {
+  await append(stream, 1, { ...direct, finish: 'done' });
+  let blockedMs = 0;
+  const work = () => consume(stream, 'g', () => { blockedMs = 3_600_000; }, direct).done;
+  const warnings = await warningsOf(() => replacing(Date, 'now', now => now() + blockedMs, work));
+  same(warnings.map(warning => warning.includes("wasn't extended within ack_wait")), [true]);
+}

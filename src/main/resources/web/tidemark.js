@@ -9,10 +9,11 @@
  */
 
 export { append, appendAll, finish } from './client/append.js';
-export { consume, Rejection } from './client/consume.js';
+export { Rejection } from './client/consume.js';
 export { follow } from './client/follow.js';
 export { group } from './client/group.js';
 export { appendMany } from './client/many.js';
 export { bytesOf } from './client/messages.js';
 export { read, tail } from './client/read.js';
-export { deleteStream, listStreams } from './client/streams.js';
+export { configure, deleteStream, listStreams, settings } from './client/streams.js';
+export { consume } from './client/workers.js';

@@ -1,14 +1,14 @@
 // The calls that write to a stream.
 import { asError, Call } from './calls.js';
 import { laneOf } from './lanes.js';
-import { refuseUnknown, warnOfUnknown, withoutNulls } from './options.js';
+import { checkTimeLimit, refuseUnknown, warnOfUnknown, withoutNulls } from './options.js';
 import { payloadOfAll, payloadOfOne } from './payloads.js';
 import { unusable } from './problems.js';
 
 /** @import * as Api from '../../../../../packaging/npm/tidemark.js' */
 
 const APPEND_OPTIONS = ['url', 'token', 'deadlineMs', 'keepalive', 'finish', 'finishAfterIdle', 'expireAfter', 'contentType', 'ifMatch',
-  'ifEmpty', 'sameStream', 'maxQueuedBytes'];
+  'ifEmpty', 'sameStream', 'maxQueuedBytes', 'shareRequests', 'timeoutMs'];
 
 /** @type {typeof Api.append} */
 export function append(stream, value, given) {
@@ -42,9 +42,10 @@ function store(stream, given, encode) {
     const options = withoutNulls(given);
     if (options.finish === false) options.finish = undefined;
     if (options.ifMatch !== undefined && !/^"?[\w-]+"?$/.test(options.ifMatch)) throw unusable("the option 'ifMatch' isn't a cursor or an id");
+    checkTimeLimit('timeoutMs', options.timeoutMs, 1);
     const payload = encode(options);
     const lane = laneOf(options.url, stream);
-    const call = new Call(payload, options);
+    const call = new Call(payload, options, stream);
     lane.add(call);
     return call.result;
   } catch (failure) {

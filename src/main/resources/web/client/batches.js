@@ -14,28 +14,34 @@ export const SLOW_BYTES_PER_MS = 10;
 /** Refusals that may be due to one call of several, or to their sum. */
 const CONTENT_REFUSALS = [400, 413, 422];
 
+/** @typedef {{calls: Call[], epoch: number, inDoubt: boolean, refusal?: unknown}} SharedTry A batch's failed try in a shared request. */
+
 /**
  * Tries until each call is stored, refused for good, or out of time. Never rejects.
  *
  * @param {Lane} lane
  * @param {Call[]} calls
  * @param {import('./producers.js').Producer} producer
+ * @param {SharedTry} [tried]
  * @returns {Promise<void>}
  */
-export async function sendBatch(lane, calls, producer) {
+export async function sendBatch(lane, calls, producer, tried) {
   /** @type {Record<string, string> | undefined} With an epoch for each request, the server refuses a late copy of one that was given up. */
-  let identity = { 'Producer-Id': producer.id, 'Producer-Epoch': `${producer.epoch++}`, 'Producer-Seq': '0' };
+  let identity = { 'Producer-Id': producer.id, 'Producer-Epoch': `${tried?.epoch ?? producer.epoch++}`, 'Producer-Seq': '0' };
   /** @type {'no' | 'unknown'} */
-  let stored = 'no';
+  let stored = tried?.inDoubt ? 'unknown' : 'no';
   let guard = guardOf(lane, calls[0]);
   for (let failures = 0; calls.some(call => call.isOpen); failures++) {
     // A request that may be stored has to be repeated as it was.
     if (stored === 'no') calls = calls.filter(call => call.isOpen);
     try {
       if (calls[0].options.sameStream && lane.isReplaced) throw replacementOf(lane.stream);
-      return handOut(lane, calls, await postBatch(lane.stream, calls, { ...identity, ...guard }));
+      if (failures === 0 && tried?.refusal) throw tried.refusal;
+      for (const call of calls) call.stored = 'unknown';
+      return handOut(lane, calls, await postBatch(lane, calls, { ...identity, ...guard }));
     } catch (/** @type {any} */ failure) {
       if (mayHaveStored(failure)) stored = 'unknown';
+      for (const call of calls) call.stored = stored;
       if (guard && failure.status === 412) {
         // In the same generation, only another writer has come between.
         if (sameGeneration(failure.cursor, lane.cursor)) guard = undefined;
@@ -86,21 +92,31 @@ function guardOf({ cursor }, call) {
 }
 
 /**
- * @param {string} stream
+ * @param {Call[]} calls
+ * @returns {{type: string, body: string | Blob}} the same for each try, on either route
+ */
+export function bodyOfBatch(calls) {
+  return calls.length > 1 ? { type: NDJSON, body: calls.map(call => call.payload.body).join('\n') } : calls[0].payload;
+}
+
+/**
+ * @param {Lane} lane
  * @param {Call[]} calls
  * @param {Record<string, string>} headers
  * @returns {Promise<Api.Appended & {ids?: string[]}>}
  */
-async function postBatch(stream, calls, headers) {
+async function postBatch({ stream, routes }, calls, headers) {
   const { url, token, keepalive, finish, finishAfterIdle, expireAfter, ifMatch, ifEmpty } = calls[0].options;
   const ids = calls.length > 1 || undefined;
-  const { type, body } = ids ? { type: NDJSON, body: calls.map(call => call.payload.body).join('\n') } : calls[0].payload;
+  const { type, body } = bodyOfBatch(calls);
   const address = addressOf(url, stream, 'events', { ids, finish, finish_after_idle: finishAfterIdle, expire_after: expireAfter });
   headers['Content-Type'] = type;
   if (ifMatch !== undefined) headers['If-Match'] = `"${`${ifMatch}`.replaceAll('"', '')}"`;
   if (ifEmpty) headers['If-None-Match'] = '*';
   const signal = AbortSignal.timeout(ANSWER_MS + Math.ceil(calls.reduce((sum, call) => sum + call.bytes, 0) / SLOW_BYTES_PER_MS));
-  return acknowledgementIn(await ask(address, token, { method: 'POST', headers, body, signal, keepalive }));
+  const answer = await ask(address, token, { method: 'POST', headers, body, signal, keepalive });
+  if (headers['Producer-Id']) routes.noteSupport(answer);
+  return acknowledgementIn(answer);
 }
 
 /**
@@ -108,7 +124,7 @@ async function postBatch(stream, calls, headers) {
  * @param {Call[]} calls
  * @param {Api.Appended & {ids?: string[]}} acknowledgement
  */
-function handOut(lane, calls, { ids, ...whole }) {
+export function handOut(lane, calls, { ids, ...whole }) {
   const isNew = lane.cursor !== undefined && !sameGeneration(lane.cursor, whole.cursor);
   lane.isReplaced = isNew && Boolean(calls[0].options.sameStream);
   if (isNew) {
@@ -121,7 +137,7 @@ function handOut(lane, calls, { ids, ...whole }) {
   let at = 0;
   for (const call of calls) {
     const count = call.payload.lines;
-    const last = ids?.[at + count - 1];
+    const last = calls.length > 1 && ids?.[at + count - 1];
     call.settle(last ? { ...whole, count, first: ids[at], last, cursor: cursorWithin(whole.cursor, last) } : whole);
     at += count;
   }
@@ -147,9 +163,21 @@ async function acknowledgementIn(answer) {
   } catch (cut) {
     if (/json/.test(answer.headers.get('Content-Type') ?? '')) throw cut;
   }
-  if (typeof fields?.first === 'string' && typeof fields.last === 'string' && fields.count > 0) return fields;
-  const stored = answer.redirected && Array.isArray(fields?.events) ? 'no' : 'unknown';
-  throw Object.assign(new Error(`the answer isn't an acknowledgement of Tidemark${redirectOf(answer)}`), { retryable: false, stored });
+  if (isAcknowledgement(fields)) return fields;
+  throw noAcknowledgement(answer, answer.redirected && Array.isArray(fields?.events) ? 'no' : 'unknown');
+}
+
+/** @param {any} fields */
+export function isAcknowledgement(fields) {
+  return typeof fields?.first === 'string' && typeof fields.last === 'string' && fields.count > 0;
+}
+
+/**
+ * @param {Response} answer
+ * @param {'no' | 'unknown'} stored
+ */
+export function noAcknowledgement(answer, stored) {
+  return Object.assign(new Error(`the answer isn't an acknowledgement of Tidemark${redirectOf(answer)}`), { retryable: false, stored });
 }
 
 /**

@@ -9,26 +9,59 @@ const QUEUED_BYTES_MAX = 512 << 20;
 /** About the heap of a waiting call, without its payload. */
 const CALL_BYTES = 512;
 /** Calls share a request only if these options are the same. */
-const SHARED_OPTIONS = /** @type {const} */ (['token', 'finishAfterIdle', 'expireAfter', 'sameStream']);
+const SHARED_OPTIONS = /** @type {const} */ (['token', 'finishAfterIdle', 'expireAfter', 'sameStream', 'shareRequests']);
 
 /** @typedef {{[K in keyof Api.AppendOptions]: NonNullable<Api.AppendOptions[K]>}} CallOptions */
 
+const STREAMS_SHOWN_MAX = 5;
+
 let queuedBytes = 0;
+/** @type {Map<string, number> | undefined} the events without an outcome, by stream */
+let unconfirmed;
+
+/**
+ * Counts events, to warn of those that `process.exit` or an uncaught error leaves behind.
+ *
+ * @param {string} stream
+ * @param {number} change
+ */
+function countUnconfirmed(stream, change) {
+  if (!unconfirmed) {
+    const counts = unconfirmed = new Map();
+    try {
+      /** @type {any} */ (globalThis).process?.on('exit', () => {
+        const shown = [...counts].slice(0, STREAMS_SHOWN_MAX).map(([name, count]) => `${count} of '${name}'`);
+        if (counts.size > STREAMS_SHOWN_MAX) shown.push('…');
+        if (counts.size > 0) console.warn(`the program ends with unsent or unconfirmed events (${shown.join(', ')}); await the appends`);
+      });
+    } catch {
+      // Some runtimes have only a stub of `process`.
+    }
+  }
+  const count = (unconfirmed.get(stream) ?? 0) + change;
+  if (count > 0) unconfirmed.set(stream, count);
+  else unconfirmed.delete(stream);
+}
 
 export class Call {
   /** @type {((outcome: Api.Appended | Promise<never>) => void) | undefined} undefined once the call has its outcome */
   #resolve;
   /** @type {Promise<Api.Appended>} */
   result = new Promise(resolve => { this.#resolve = resolve; });
+  /** @type {'no' | 'unknown'} the truth if the call ended now */
+  stored = 'no';
+  #stream;
+  #timer;
 
   /**
    * Throws if too much is waiting already.
    *
    * @param {import('./payloads.js').Payload} payload
    * @param {CallOptions} options
+   * @param {string} stream
    */
-  constructor(payload, options) {
-    const { deadlineMs = DEADLINE_MS, maxQueuedBytes = QUEUED_BYTES_MAX } = options;
+  constructor(payload, options, stream) {
+    const { deadlineMs = DEADLINE_MS, maxQueuedBytes = QUEUED_BYTES_MAX, timeoutMs } = options;
     this.payload = payload;
     this.options = options;
     this.until = Date.now() + deadlineMs;
@@ -37,6 +70,12 @@ export class Call {
       throw errorOf('queue_full', `waiting appends would exceed 'maxQueuedBytes' (${maxQueuedBytes}); await earlier ones`, { retryable: true });
     }
     queuedBytes += this.bytes + CALL_BYTES;
+    this.events = payload.events || 1;
+    this.#stream = stream;
+    countUnconfirmed(stream, this.events);
+    if (timeoutMs === undefined) return;
+    const timeOut = () => this.fail(errorOf('append_timeout', `no acknowledgement within ${timeoutMs} ms`, { retryable: true }), this.stored);
+    this.#timer = setTimeout(timeOut, timeoutMs);
   }
 
   get isOpen() {
@@ -51,15 +90,30 @@ export class Call {
     return this.payload.lines === 0 || this.options.finish !== undefined || this.options.keepalive || this.hasCondition;
   }
 
+  /** True if the call may share a request with those for other streams. */
+  get mayBePart() {
+    const { shareRequests = true, finish, sameStream, contentType } = this.options;
+    // The user's own envelopes may have ids, which only the stream's route takes.
+    const mayImport = contentType !== undefined && /vnd\.tidemark/i.test(contentType);
+    return shareRequests && finish === undefined && !sameStream && !this.hasCondition && !mayImport;
+  }
+
+  /** @param {Call} other */
+  hasOptionsOf(other) {
+    return SHARED_OPTIONS.every(name => this.options[name] === other.options[name]);
+  }
+
   /** @param {Call} other */
   maySendWith(other) {
-    return !this.#goesAlone && !other.#goesAlone && SHARED_OPTIONS.every(name => this.options[name] === other.options[name]);
+    return !this.#goesAlone && !other.#goesAlone && this.hasOptionsOf(other);
   }
 
   /** @param {Api.Appended | Promise<never>} outcome ignored if the call has one */
   settle(outcome) {
     if (!this.#resolve) return;
     queuedBytes -= this.bytes + CALL_BYTES;
+    countUnconfirmed(this.#stream, -this.events);
+    if (this.#timer) clearTimeout(this.#timer);
     this.#resolve(outcome);
     this.#resolve = undefined;
   }

@@ -34,7 +34,7 @@ export async function fetchUnlessStuck(address, request) {
   request.signal?.throwIfAborted();
   request.signal?.addEventListener('abort', () => abort.abort(request.signal?.reason));
   const isFull = () => [...eventStreams].filter(open => open.origin === address.origin).length >= BROWSER_CONNECTIONS;
-  const health = address.origin + address.pathname.replace(/(.*)\/v1\/streams.*/, '$1/health/live');
+  const health = address.origin + address.pathname.replace(/(.*)\/v1\/(streams.*|events$)/, '$1/health/live');
   const isSilent = () => fetch(health, { signal: AbortSignal.timeout(STUCK_MS) })
     .then(() => false, failure => failure.name === 'TimeoutError');
   let waits = true;

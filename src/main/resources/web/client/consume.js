@@ -1,7 +1,6 @@
 // A worker of a consumer group.
 import { group } from './group.js';
-import { checkTimeLimit, unknownIn, withoutNulls } from './options.js';
-import { endOf, errorOf, FINISHED, isAbsence, tell, unusable } from './problems.js';
+import { endOf, errorOf, isAbsence, tell } from './problems.js';
 import { LOOK_MS, mayPass, pauseMs, sleep } from './retries.js';
 
 /** @import * as Api from '../../../../../packaging/npm/tidemark.js' */
@@ -21,22 +20,19 @@ const NEWER_FIELDS = ['reason', 'untried', 'rest_untried'];
 /** Thrown by the handler of `consume` for an event that no further try can help. The event becomes a dead letter at once. */
 export class Rejection extends Error {}
 
-/** @type {typeof Api.consume} */
-export function consume(stream, name, onEvent, given) {
-  const options = withoutNulls(given);
-  const known = ['consumer', 'max', 'settings', 'url', 'token', 'onFailed', 'onGap', 'onFinish', 'onState', 'handlerTimeoutMs'];
-  const [unknown] = unknownIn(options, known);
-  if (unknown) throw unusable(`${unknown}. 'after' and 'filter' belong into 'settings'`);
-  checkTimeLimit('handlerTimeoutMs', options.handlerTimeoutMs, 1);
-  let warned = false;
-  const { url, token, max = 1, consumer = `worker-${Math.random().toString(36).slice(2)}` } = options;
+/**
+ * @param {string} stream
+ * @param {string} name of the group
+ * @param {string} consumer
+ * @param {(event: Api.Delivery, signal?: AbortSignal) => unknown} onEvent
+ * @param {{[K in keyof Api.ConsumeOptions]: NonNullable<Api.ConsumeOptions[K]>}} options
+ * @param {NonNullable<Api.ConsumeOptions['onState']>} onState
+ * @returns {Api.Worker}
+ */
+export function startWorker(stream, name, consumer, onEvent, options, onState) {
+  const { url, token, max = 1 } = options;
   const onFailed = options.onFailed ?? ((event, failure) => console.warn(`event ${event.id} of '${stream}' failed`, failure));
   const onGap = options.onGap ?? (gap => console.warn(`group '${name}' has missed events of '${stream}'`, gap));
-  const onState = options.onState ?? ((state, problem) => {
-    if (state === 'ended' && problem?.type !== FINISHED) console.error(`consuming '${stream}' ended`, problem);
-    if (state === 'waiting' && !warned) console.warn(`consuming '${stream}' waits, and tries again`, problem);
-    warned = state === 'waiting';
-  });
   const verbs = group(stream, name, { url, token });
   const closing = new AbortController();
   /** @type {Held} the events of the last take */
@@ -48,6 +44,8 @@ export function consume(stream, name, onEvent, given) {
   let hasTaken = false;
   let ordered = false;
   let connected = false;
+  let ackWaitMs = Infinity;
+  let extendedAt = 0;
   /** @type {(() => Promise<void>) | undefined} reports a handler's failure, until the server has it */
   let report;
   /** @type {ReturnType<typeof setInterval>} */
@@ -89,6 +87,7 @@ export function consume(stream, name, onEvent, given) {
     if (events.open.length === 0) return;
     const lost = new Set((await verbs.extend(consumer, events.open.map(event => event.id))).ignored);
     events.open = events.open.filter(event => !lost.has(event.id));
+    extendedAt = Date.now();
   }
 
   /**
@@ -149,8 +148,11 @@ export function consume(stream, name, onEvent, given) {
   /** @param {Api.Delivery} event */
   async function handle(event) {
     const drop = () => { held.open = held.open.filter(other => other !== event); };
+    let lapsed = false;
     try {
-      await runHandler(onEvent, event, options.handlerTimeoutMs);
+      await runHandler(onEvent, event, options.handlerTimeoutMs).finally(() => {
+        lapsed = Date.now() - extendedAt > ackWaitMs || !held.open.includes(event);
+      });
       drop();
       held.done.push(event.id);
     } catch (failure) {
@@ -167,6 +169,10 @@ export function consume(stream, name, onEvent, given) {
       await persist(report);
       report = undefined;
     }
+    if (!lapsed) return;
+    console.warn(`event ${event.id} of '${stream}' wasn't extended within ack_wait, so another worker may have got it too;`
+      + ' the server was unreachable, or the thread was blocked');
+    await persist(() => extend(held));
   }
 
   /** Settles the events that the handler got, and gives the others back uncounted. */
@@ -185,22 +191,21 @@ export function consume(stream, name, onEvent, given) {
       if (awaited && settings.after === 'latest') settings.after = 'earliest';
       return awaited || mayPass(failure);
     });
-    const [, amount = Infinity, unit] = /^(\d+)(ms|s)$/.exec(joined.settings.ack_wait) ?? [];
+    const [, amount = Infinity, unit = 'ms'] = /^(\d+)(ms|s|m|h)$/.exec(joined.settings.ack_wait) ?? [];
+    ackWaitMs = Number(amount) * ({ s: 1_000, m: 60_000, h: 3_600_000 }[unit] ?? 1);
     ordered = joined.settings.ordered;
     /** @type {Promise<void> | undefined} */
     let keeping;
     extending = setInterval(() => {
       // A failure is tried again with the next round, and one that lasts ends the work.
       if (held.open.length > 0) keeping ??= Promise.allSettled([extend(held), acknowledge(held)]).then(() => { keeping = undefined; });
-    }, Math.min(EXTEND_MS_MAX, Number(amount) * (unit === 's' ? 1_000 : 1) / 3));
+    }, Math.min(EXTEND_MS_MAX, ackWaitMs / 3));
     for (let idle = false; !closing.signal.aborted;) {
       const { events, gaps, more, finished: isOver } = await persist(() => take(idle));
       held = { open: events, done: [] };
+      extendedAt = Date.now();
       gaps.forEach(gap => tell(onGap, gap));
-      if (isOver && events.length === 0) {
-        if (options.onFinish) tell(options.onFinish);
-        return tell(onState, 'ended', endOf(stream));
-      }
+      if (isOver && events.length === 0) return tell(onState, 'ended', endOf(stream));
       idle = events.length === 0 && !more;
       while (held.open.length > 0 && !closing.signal.aborted) await handle(held.open[0]);
     }
@@ -213,7 +218,6 @@ export function consume(stream, name, onEvent, given) {
     if (hasTaken) await leave().catch(() => {});
   });
   const done = ended.then(() => (closing.signal.aborted ? undefined : working)).then(() => {});
-  done.catch(() => {}); // `onState` has told of the failure
   return { consumer, done, close: () => { closing.abort(); return ended; } };
 }
 

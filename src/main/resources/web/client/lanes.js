@@ -1,8 +1,7 @@
 // Keeps the writes to each stream in the order of their calls.
 import { sendBatch } from './batches.js';
 import { Call } from './calls.js';
-import { producersOf } from './producers.js';
-import { addressOf, streamsAddress } from './requests.js';
+import { routesOf } from './routes.js';
 
 /** Limits of a request that several calls share. */
 const BATCH_EVENTS_MAX = 1_000;
@@ -21,14 +20,14 @@ const idleLanes = new Map();
  * @returns {Lane}
  */
 export function laneOf(url, stream) {
-  const key = addressOf(url, `${stream}`.normalize(), 'events').href;
-  return busyLanes.get(key) ?? idleLanes.get(key) ?? new Lane(key, url, stream);
+  const routes = routesOf(url);
+  const key = routes.server + encodeURIComponent(`${stream}`.normalize());
+  return busyLanes.get(key) ?? idleLanes.get(key) ?? new Lane(key, routes, stream);
 }
 
 /** The queue of one stream. One request is under way at a time, and the calls that come meanwhile share the next one. */
 export class Lane {
   #key;
-  #producers;
   /** @type {(Call | (() => Promise<unknown>))[]} a function is another step in the order, and never rejects */
   #waiting = [];
   /** @type {string | undefined} the place after the last append */
@@ -38,12 +37,12 @@ export class Lane {
 
   /**
    * @param {string} key
-   * @param {string | undefined} url
+   * @param {import('./routes.js').Routes} routes
    * @param {string} stream
    */
-  constructor(key, url, stream) {
+  constructor(key, routes, stream) {
     this.#key = key;
-    this.#producers = producersOf(streamsAddress(url, '').href);
+    this.routes = routes;
     this.stream = stream;
   }
 
@@ -54,7 +53,7 @@ export class Lane {
       this.#drain();
     } else if (step instanceof Call && step.options.keepalive) {
       // The page may be gone before this call's turn. Later calls still wait for it.
-      const sent = this.#producers.withSpare(producer => sendBatch(this, [step], producer));
+      const sent = this.routes.withSpare(producer => sendBatch(this, [step], producer));
       this.#waiting.push(() => sent);
     } else {
       this.#waiting.push(step);
@@ -76,8 +75,8 @@ export class Lane {
     for (let next; (next = this.#waiting.shift());) {
       const step = next;
       if (!(step instanceof Call)) await step();
-      else if (step.options.keepalive) await sendBatch(this, [step], this.#producers.main);
-      else await this.#producers.inTurn(producer => sendBatch(this, this.#batchFrom(step), producer));
+      else if (step.options.keepalive) await sendBatch(this, [step], this.routes.producer);
+      else await this.routes.send(this, step);
     }
     busyLanes.delete(this.#key);
     if (this.cursor) idleLanes.set(this.#key, this);
@@ -91,7 +90,7 @@ export class Lane {
    * @param {Call} first
    * @returns {Call[]} that call and the next ones that fit its request, which leave the queue
    */
-  #batchFrom(first) {
+  batchFrom(first, eventsMax = BATCH_EVENTS_MAX, bytesMax = BATCH_BYTES_MAX) {
     const calls = [first];
     let events = first.payload.lines;
     let bytes = first.bytes;
@@ -99,7 +98,7 @@ export class Lane {
       if (!(step instanceof Call && step.maySendWith(first))) break;
       events += step.payload.lines;
       bytes += step.bytes;
-      if (events > BATCH_EVENTS_MAX || bytes > BATCH_BYTES_MAX) break;
+      if (events > Math.min(eventsMax, BATCH_EVENTS_MAX) || bytes > bytesMax) break;
       calls.push(step);
     }
     this.#waiting.splice(0, calls.length - 1);

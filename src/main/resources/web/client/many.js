@@ -1,11 +1,12 @@
 // Appends to many streams with one request. The envelopes of one stream are a part, and only parts that can still succeed are sent again.
-import { mayHaveStored, SLOW_BYTES_PER_MS } from './batches.js';
+import { mayHaveStored, noAcknowledgement, SLOW_BYTES_PER_MS } from './batches.js';
 import { asError, Call } from './calls.js';
 import { refuseUnknown, withoutNulls } from './options.js';
+import { errorOfPart } from './parts.js';
 import { ENVELOPES, jsonOf } from './payloads.js';
 import { unusable } from './problems.js';
 import { newProducer } from './producers.js';
-import { ANSWER_MS, ask, redirectOf, streamsAddress } from './requests.js';
+import { ANSWER_MS, ask, streamsAddress } from './requests.js';
 import { mayPass, pauseMs, sleep } from './retries.js';
 
 /** @import * as Api from '../../../../../packaging/npm/tidemark.js' */
@@ -26,7 +27,8 @@ export function appendMany(envelopes, given) {
     const parts = partsOf(envelopes);
     // The route lies beside /v1/streams.
     const address = streamsAddress(options.url, '/../events', { finish_after_idle: options.finishAfterIdle, expire_after: options.expireAfter });
-    const call = new Call({ type: ENVELOPES, body: bodyOfParts(parts), lines: 0 }, options);
+    const events = parts.reduce((sum, part) => sum + part.lines.length, 0);
+    const call = new Call({ type: ENVELOPES, body: bodyOfParts(parts), lines: 0, events }, options, parts.length > 1 ? `${parts[0].stream}, …` : parts[0].stream);
     const server = address.origin + address.pathname;
     const writer = manyWriters.get(server) ?? { producer: newProducer(), last: Promise.resolve() };
     manyWriters.set(server, writer);
@@ -113,7 +115,7 @@ async function tryParts(parts, post) {
       part.appended = outcome;
       return;
     }
-    part.failure = hasOutcomes ? Object.assign(new Error(outcome.problem.detail), outcome.problem, { problem: outcome.problem.type }) : response;
+    part.failure = hasOutcomes ? errorOfPart(outcome.problem) : response;
     part.inDoubt ||= mayHaveStored(part.failure);
   });
   return response.retry_after_ms ?? 0;
@@ -127,7 +129,7 @@ async function tryParts(parts, post) {
 async function outcomesIn(answer, count) {
   const fields = /json/.test(answer.headers.get('Content-Type') ?? '') ? await answer.json() : undefined;
   if (fields?.streams?.length === count && fields.streams.every((/** @type {any} */ part) => typeof part?.last === 'string')) return fields;
-  throw Object.assign(new Error(`the answer isn't an acknowledgement of Tidemark${redirectOf(answer)}`), { retryable: false, stored: 'unknown' });
+  throw noAcknowledgement(answer, 'unknown');
 }
 
 /**

@@ -19,7 +19,8 @@ export function withoutNulls(options) {
   for (let owner = given; owner && owner !== Object.prototype; owner = Object.getPrototypeOf(owner)) {
     for (const name of Object.getOwnPropertyNames(owner).filter(name => !(name in copy))) {
       const enumerable = Object.prototype.propertyIsEnumerable.call(given, name);
-      Object.defineProperty(copy, name, { value: given[name] ?? undefined, enumerable, writable: true });
+      if (enumerable) copy[name] = given[name] ?? undefined;
+      else Object.defineProperty(copy, name, { value: given[name] ?? undefined, enumerable, writable: true });
     }
   }
   return copy;

@@ -6,14 +6,15 @@ export const NDJSON = 'application/x-ndjson';
 export const ENVELOPES = 'application/vnd.tidemark.events+ndjson';
 /** Types whose JSON lacks their content. */
 const NOT_FOR_JSON = /^(ArrayBuffer|Blob|File|Error|DOMException|Map|Set|Promise|ReadableStream|Response)$/;
-/** A value is searched deeply only if its JSON has a sign of those types, or of bytes. */
-const SUSPECT_JSON = /\{}|\{"0":|\{"type":"Buffer"/;
+/** A value is searched deeply only if its JSON has a sign of those types, of bytes, or of NaN. */
+const SUSPECT_JSON = /\{}|\{"0":|\{"type":"Buffer"|null/;
 const SEARCH_DEPTH = 4;
 
 /**
  * @typedef {object} Payload
  * @property {string} type media type of the body
  * @property {string | Blob} body
+ * @property {number} [events] their number, unless that is 1
  * @property {number} lines the number of events if the body can be joined with others as NDJSON, else 0
  */
 
@@ -40,7 +41,7 @@ export function payloadOfAll(values, contentType, mayBeEmpty) {
   const isJson = contentType === undefined;
   const lines = Array.from(values, (value, at) => (isJson ? jsonOf(value, `the value at index ${at}`) : envelopeOf(value, contentType)));
   if (lines.length === 0 && !mayBeEmpty) throw new RangeError('there is nothing to append');
-  return { type: isJson ? NDJSON : ENVELOPES, body: lines.join('\n'), lines: isJson ? lines.length : 0 };
+  return { type: isJson ? NDJSON : ENVELOPES, body: lines.join('\n'), lines: isJson ? lines.length : 0, events: lines.length };
 }
 
 /**
@@ -49,7 +50,12 @@ export function payloadOfAll(values, contentType, mayBeEmpty) {
  * @returns {string}
  */
 export function jsonOf(value, name) {
-  const json = JSON.stringify(value);
+  let json;
+  try {
+    json = JSON.stringify(value);
+  } catch (cause) {
+    throw cause instanceof TypeError ? Object.assign(unusable(`${name} isn't JSON: ${cause.message}`), { cause }) : cause;
+  }
   if (json === undefined) throw unusable(`${name} isn't JSON`);
   warnOfLoss(value, SUSPECT_JSON.test(json) ? SEARCH_DEPTH : 1);
   return json;
@@ -60,6 +66,7 @@ export function jsonOf(value, name) {
  * @param {number} depth levels below the value to look at
  */
 function warnOfLoss(value, depth) {
+  if (typeof value === 'number' && !Number.isFinite(value)) warnOnce(`an appended ${value} is stored as null, because JSON lacks it`);
   if (typeof value !== 'object' || value === null || (value.toJSON && !ArrayBuffer.isView(value))) return;
   const type = Object.prototype.toString.call(value).slice('[object '.length, -1);
   if (NOT_FOR_JSON.test(type) || ArrayBuffer.isView(value)) {

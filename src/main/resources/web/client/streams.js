@@ -1,4 +1,4 @@
-// Lists and deletes streams.
+// Lists, configures and deletes streams.
 import { laneOf } from './lanes.js';
 import { refuseUnknown, withoutNulls } from './options.js';
 import { errorOf, unusable } from './problems.js';
@@ -39,12 +39,44 @@ export async function* listStreams(given) {
   } while (query.after);
 }
 
+/** @type {typeof Api.settings} */
+export function settings(stream, given) {
+  return askForSettings(stream, given, {});
+}
+
+/** @type {typeof Api.configure} */
+export async function configure(stream, changes, given) {
+  if (Object.prototype.toString.call(changes) !== '[object Object]') throw unusable("configure takes settings such as { expire_after: '24h' }");
+  return askForSettings(stream, given, { method: 'PUT', body: changes });
+}
+
+/**
+ * @param {string} stream
+ * @param {Api.PagingOptions | undefined} given
+ * @param {{method?: string, body?: object}} request
+ * @returns {Promise<Api.StreamSettings>}
+ */
+async function askForSettings(stream, given, request) {
+  const options = withoutNulls(given);
+  refuseUnknown(options, ['url', 'token', 'deadlineMs', 'signal']);
+  const address = addressOfStream(options.url, stream);
+  return JSON.parse(await retrying(() => askForText(address, options.token, { ...request, signal: options.signal }), options)).settings;
+}
+
+/**
+ * @param {string | undefined} url
+ * @param {string} stream
+ */
+function addressOfStream(url, stream) {
+  if (typeof stream !== 'string' || ['', '.', '..'].includes(stream)) throw unusable(`no stream can have the name '${stream}'`);
+  return addressOf(url, stream, '');
+}
+
 /** @type {typeof Api.deleteStream} */
 export async function deleteStream(stream, given) {
   const options = withoutNulls(given);
   refuseUnknown(options, ['url', 'token']);
-  if (typeof stream !== 'string' || ['', '.', '..'].includes(stream)) throw unusable(`no stream can have the name '${stream}'`);
-  const address = addressOf(options.url, stream, '');
+  const address = addressOfStream(options.url, stream);
   const lane = laneOf(options.url, stream);
   // One try only: a second one could hit a new stream of this name.
   const text = await new Promise((resolve, reject) => lane.add(() => {

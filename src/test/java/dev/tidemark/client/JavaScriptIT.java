@@ -69,7 +69,12 @@ class JavaScriptIT {
             "streamsAreReadListedAndDeleted",
             "aReadPassesNothingInSilence",
             "aWaitEndsAtItsLimit",
-            "aRefusedTokenIsRenewedOnce");
+            "aRefusedTokenIsRenewedOnce",
+            "sharedRequestsStoreOnceWhateverBefallsThem",
+            "partsKeepTheirOwnFailuresAndOptions",
+            "aTimeoutEndsACallAndSaysWhetherItWasSent",
+            "valuesThatJsonLacksAreNamed",
+            "settingsAreReadChangedAndReset");
     private static final List<String> OF_GROUPS = List.of(
             "aWorkerAcknowledgesRetriesAndRejects",
             "workersEndWithTheirStream",
@@ -79,7 +84,9 @@ class JavaScriptIT {
             "aClosedWorkerLeavesNoTrace",
             "onlyTheBadEventDiesAndSaysWhy",
             "aHandlerThatHangsFailsAtItsLimit",
-            "aWorkerFallsBackForAnOlderServer");
+            "aWorkerFallsBackForAnOlderServer",
+            "handlersRunSideBySideAndEndAsOne",
+            "aWorkerWarnsWhenItCouldNotExtend");
     private static final List<String> IN_A_BROWSER =
             List.of("theConsoleReplacesOnlyTheBadByteToo", "aBeaconIsStored", "aSeventhEventStreamGetsAnError");
 
@@ -240,6 +247,42 @@ class JavaScriptIT {
         try (LineProgram node = node(example.replace("'tidemark'", "'" + libraryAsFile() + "'"))) {
             node.await("two events", program -> program.lines().size() >= 2);
             assertEquals(List.of("{ order: 17 }", "{ order: 18 }"), node.lines());
+        }
+    }
+
+    /** npm packs a folder as it does the clone of a git URL. */
+    @Test
+    void theRepositoryAndTheReleaseInstallAsDependencies() throws Exception {
+        String install = """
+                top=$PWD && packaging/npm-package "$1/release" && cd "$1" && echo '{}' >package.json &&
+                "$2" install --silent --offline --install-links --cache cache "cloned@file:$top" ./release/*.tgz && echo installed
+                """;
+        try (LineProgram npm = new LineProgram("bash", "-c", install, "-", dir.toString(), Program.NPM.path())) {
+            npm.awaitEnd();
+            assertEquals(List.of("installed"), npm.lines());
+        }
+        try (LineProgram node = node("""
+                for (const name of ['cloned', 'tidemark']) console.log((await (await import(name)).append(name, 1, { url: '%s' })).count);
+                """.formatted(SERVER.url()))) {
+            node.awaitEnd();
+            assertEquals(List.of("1", "1"), node.lines());
+        }
+    }
+
+    @Test
+    void anExitNamesTheEventsThatItLeaves() throws Exception {
+        try (LineProgram node = node("""
+                import { appendAll } from '%s';
+                const url = '%s';
+                console.warn = console.log;
+                await appendAll('left', [1], { url });
+                appendAll('left', [2, 3], { url });
+                process.exit();
+                """.formatted(libraryAsFile(), SERVER.url()))) {
+            node.awaitEnd();
+            assertEquals(
+                    List.of("the program ends with unsent or unconfirmed events (2 of 'left'); await the appends"),
+                    node.lines());
         }
     }
 

@@ -20,6 +20,7 @@ class OneVersionTest {
             docs/java.md,                    <version>
             docs/testing.md,                 <version>
             loadtest/jmh/benchmarks/pom.xml, <version>
+            package.json,                    '"version": "'
             packaging/Containerfile,         -t tidemark:
             packaging/compose.yaml,          image: tidemark:
             packaging/helm/Chart.yaml,       'appVersion: '

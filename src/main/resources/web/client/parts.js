@@ -1,0 +1,54 @@
+// The form of a request that several streams share. A part has the very bytes that its stream's own route would get, under a head line,
+// so the server recognizes a retry on either route.
+import { isAcknowledgement, noAcknowledgement, SLOW_BYTES_PER_MS } from './batches.js';
+import { asError } from './calls.js';
+import { ANSWER_MS, ask, streamsAddress } from './requests.js';
+
+/** @import * as Api from '../../../../../packaging/npm/tidemark.js' */
+
+/** @typedef {{head: string, body: string | Blob, bytes: number}} Framed */
+
+const BEYOND_ASCII = /[^\0-\x7f]/;
+
+/**
+ * @param {string} stream
+ * @param {string} producer
+ * @param {number} epoch
+ * @param {{type: string, body: string | Blob}} content
+ * @returns {Framed}
+ */
+export function partOf(stream, producer, epoch, { type, body }) {
+  const bytes = typeof body !== 'string' ? body.size : (BEYOND_ASCII.test(body) ? new TextEncoder().encode(body) : body).length;
+  return { head: JSON.stringify({ stream: `${stream}`, producer, epoch, seq: 0, content_type: `${type}`.trim(), bytes }), body, bytes };
+}
+
+/**
+ * Makes one try. Rejects if the whole request has failed.
+ *
+ * @param {Framed[]} parts
+ * @param {import('./calls.js').CallOptions} options
+ * @param {boolean} ids asks for the id of each event
+ * @returns {Promise<{answer: Response, outcomes: (Error | Api.Appended & {ids?: string[]})[]}>}
+ */
+export async function postParts(parts, { url, token, finishAfterIdle, expireAfter }, ids) {
+  const address = streamsAddress(url, '/../events', { ids: ids || undefined, finish_after_idle: finishAfterIdle, expire_after: expireAfter });
+  const body = parts.every(part => typeof part.body === 'string')
+    ? parts.map(part => `${part.head}\n${part.body}\n`).join('')
+    : new Blob(parts.flatMap(part => [`${part.head}\n`, part.body, '\n']));
+  const signal = AbortSignal.timeout(ANSWER_MS + Math.ceil(parts.reduce((sum, part) => sum + part.bytes, 0) / SLOW_BYTES_PER_MS));
+  try {
+    const answer = await ask(address, token, { method: 'POST', headers: { 'Content-Type': 'application/vnd.tidemark.parts' }, body, signal });
+    const entries = /json/.test(answer.headers.get('Content-Type') ?? '') ? (await answer.json())?.streams : undefined;
+    if (!Array.isArray(entries) || entries.length !== parts.length || !entries.every(entry => entry?.problem || isAcknowledgement(entry))) {
+      throw noAcknowledgement(answer, 'unknown');
+    }
+    return { answer, outcomes: entries.map(entry => (entry.problem ? errorOfPart(entry.problem) : entry)) };
+  } catch (failure) {
+    throw asError(failure);
+  }
+}
+
+/** @param {Api.Problem} problem */
+export function errorOfPart(problem) {
+  return Object.assign(new Error(problem.detail), problem, { problem: problem.type });
+}

@@ -1,0 +1,177 @@
+// Chooses the route of each batch: its stream's own, or a request that the batches of several streams share.
+import { bodyOfBatch, handOut, mayHaveStored, sendBatch } from './batches.js';
+import { partOf, postParts } from './parts.js';
+import { newProducer, REQUESTS_MAX, spareProducers } from './producers.js';
+import { streamsAddress } from './requests.js';
+import { mayPass } from './retries.js';
+
+/** @import { Call } from './calls.js' */
+/** @import { Lane } from './lanes.js' */
+
+/** Streams begin to share requests when so many have their own. */
+const OWN_REQUESTS_BEFORE_SHARING = 4;
+const SHARED_REQUESTS_MAX = 4;
+const SHARED_PARTS_MAX = 256;
+const SHARED_EVENTS_MAX = 5_000;
+const SHARED_BYTES_MAX = 512 << 10;
+const PART_BYTES_MAX = 64 << 10;
+/** No request is shared for this long after one was refused, as by a proxy. */
+const REFUSED_MS = 300_000;
+
+/**
+ * @typedef {object} Turn A lane's next batch. It is made when a request is free, so that later calls can join.
+ * @property {Lane} lane
+ * @property {Call} first
+ * @property {() => void} done
+ * @property {import('./batches.js').SharedTry} [tried]
+ */
+
+/** @type {Map<string | undefined, Routes>} by the option `url`, in each spelling */
+const routesByUrl = new Map();
+
+/**
+ * @param {string | undefined} url the option
+ * @returns {Routes}
+ */
+export function routesOf(url) {
+  let routes = routesByUrl.get(url);
+  if (!routes) {
+    const server = streamsAddress(url, '/../..').href;
+    routes = routesByUrl.get(server) ?? new Routes(server);
+    routesByUrl.set(server, routes).set(url, routes);
+  }
+  return routes;
+}
+
+/** The appends to one server. */
+export class Routes {
+  /** Writes all that is ordered. A producer stays with one stripe or member, which keeps its order. */
+  producer = newProducer();
+  /** Lends another producer, for a request beside that of the main one. */
+  withSpare = spareProducers();
+  #own = { underWay: 0, waiting: /** @type {Turn[]} */ ([]) };
+  #shared = { underWay: 0, waiting: /** @type {Turn[]} */ ([]) };
+  #gathers = false;
+  #announced = false;
+  #refusedUntil = 0;
+
+  /** @param {string} server its address */
+  constructor(server) {
+    this.server = server;
+  }
+
+  /**
+   * @param {Lane} lane
+   * @param {Call} first
+   * @returns {Promise<void>} resolves when the calls of the batch have their outcomes
+   */
+  send(lane, first) {
+    return new Promise(done => this.#place({ lane, first, done }));
+  }
+
+  /** @param {Response | undefined} answer to an append, which says whether all nodes take shared requests */
+  noteSupport(answer) {
+    const announced = answer?.headers?.get('Tidemark-Parts') === '1' && Date.now() >= this.#refusedUntil;
+    if (announced === this.#announced) return;
+    this.#announced = announced;
+    for (const turn of (announced ? this.#own : this.#shared).waiting.splice(0)) this.#place(turn);
+  }
+
+  /** @param {Turn} turn */
+  #place(turn) {
+    const isBusy = this.#own.underWay >= OWN_REQUESTS_BEFORE_SHARING || this.#shared.underWay + this.#shared.waiting.length > 0;
+    // A retry takes the stream's own route, so that an unreachable shard holds up no other stream.
+    if (isBusy && this.#announced && !turn.tried && turn.first.mayBePart && turn.first.bytes <= PART_BYTES_MAX) {
+      this.#shared.waiting.push(turn);
+      if (!this.#gathers) this.#gather();
+    } else if (this.#own.underWay < REQUESTS_MAX) {
+      this.#sendOwn(turn);
+    } else {
+      this.#own.waiting.push(turn);
+    }
+  }
+
+  /** @param {Turn | undefined} turn */
+  async #sendOwn(turn) {
+    this.#own.underWay++;
+    for (; turn; turn = this.#own.waiting.shift()) {
+      await sendBatch(turn.lane, turn.tried?.calls ?? turn.lane.batchFrom(turn.first), this.producer, turn.tried);
+      turn.done();
+    }
+    this.#own.underWay--;
+  }
+
+  /** Lets the callers that are ready to run join, without a timer. */
+  async #gather() {
+    this.#gathers = true;
+    await undefined;
+    this.#gathers = false;
+    while (this.#shared.waiting.length > 0 && this.#shared.underWay < SHARED_REQUESTS_MAX) this.#sendShared(this.#takeParts());
+  }
+
+  /** @returns {(Required<Turn> & {part: import('./parts.js').Framed})[]} the oldest turn, and others that fit its request */
+  #takeParts() {
+    const turns = this.#shared.waiting.splice(0, SHARED_PARTS_MAX);
+    const taken = [];
+    const passed = [];
+    let [events, bytes] = [0, 0];
+    for (const turn of turns) {
+      const { lane, first, done } = turn;
+      const fits = events + first.events <= SHARED_EVENTS_MAX && bytes + PART_BYTES_MAX <= SHARED_BYTES_MAX;
+      if (taken.length > 0 && !(fits && first.hasOptionsOf(taken[0].first))) {
+        passed.push(turn);
+        continue;
+      }
+      const calls = lane.batchFrom(first, SHARED_EVENTS_MAX - events, PART_BYTES_MAX).filter(call => call.isOpen);
+      if (calls.length === 0) {
+        done();
+        continue;
+      }
+      const epoch = this.producer.epoch++;
+      const part = partOf(lane.stream, this.producer.id, epoch, bodyOfBatch(calls));
+      for (const call of calls) {
+        events += call.events;
+        call.stored = 'unknown';
+      }
+      bytes += part.bytes;
+      taken.push({ lane, first, done, part, tried: { calls, epoch, inDoubt: false } });
+    }
+    this.#shared.waiting.unshift(...passed);
+    return taken;
+  }
+
+  /** @param {(Required<Turn> & {part: import('./parts.js').Framed})[]} turns */
+  async #sendShared(turns) {
+    if (turns.length === 0) return;
+    this.#shared.underWay++;
+    const ids = turns.some(turn => turn.tried.calls.length > 1);
+    await postParts(turns.map(turn => turn.part), turns[0].first.options, ids).then(({ answer, outcomes }) => {
+      this.noteSupport(answer);
+      turns.forEach((turn, at) => {
+        const outcome = outcomes[at];
+        if (outcome instanceof Error) return this.#retry(turn, outcome, !mayPass(outcome));
+        handOut(turn.lane, turn.tried.calls, outcome);
+        turn.done();
+      });
+    }, failure => {
+      if (![401, 408, 429].includes(failure.status)) {
+        if (!mayPass(failure)) this.#refusedUntil = Date.now() + REFUSED_MS;
+        this.noteSupport(undefined);
+      }
+      for (const turn of turns) this.#retry(turn, failure, false);
+    });
+    this.#shared.underWay--;
+    if (!this.#gathers) this.#gather();
+  }
+
+  /**
+   * @param {Required<Turn>} turn
+   * @param {unknown} failure of the shared try
+   * @param {boolean} isFinal the own route would give the same response
+   */
+  #retry(turn, failure, isFinal) {
+    turn.tried.inDoubt = mayHaveStored(failure);
+    if (isFinal) turn.tried.refusal = failure;
+    this.#place(turn);
+  }
+}

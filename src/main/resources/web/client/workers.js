@@ -1,0 +1,52 @@
+// Runs the workers of one call of `consume` side by side, and reports their states as one.
+import { startWorker } from './consume.js';
+import { checkTimeLimit, unknownIn, withoutNulls } from './options.js';
+import { FINISHED, tell, unusable } from './problems.js';
+
+/** @import * as Api from '../../../../../packaging/npm/tidemark.js' */
+
+const CONSUME_OPTIONS = ['consumer', 'max', 'settings', 'url', 'token', 'onFailed', 'onGap', 'onFinish', 'onState', 'handlerTimeoutMs',
+  'concurrency'];
+const CONCURRENCY_MAX = 256;
+
+/** @type {typeof Api.consume} */
+export function consume(stream, name, onEvent, given) {
+  const options = withoutNulls(given);
+  const [unknown] = unknownIn(options, CONSUME_OPTIONS);
+  if (unknown) throw unusable(`${unknown}. 'after' and 'filter' belong into 'settings'`);
+  checkTimeLimit('handlerTimeoutMs', options.handlerTimeoutMs, 1);
+  const { concurrency = 1, consumer = `worker-${Math.random().toString(36).slice(2)}`, onState = logOfStates(stream) } = options;
+  if (!Number.isInteger(concurrency) || concurrency < 1 || concurrency > CONCURRENCY_MAX) {
+    throw unusable(`the option 'concurrency' must be a whole number from 1 to ${CONCURRENCY_MAX}`);
+  }
+  /** @type {string | undefined} */
+  let last;
+  const workers = Array.from({ length: concurrency }, (_, at) => (
+    startWorker(stream, name, at === 0 ? consumer : `${consumer}-${at + 1}`, onEvent, options, (...change) => {
+      const [state, problem] = change;
+      if (last === 'ended' || (last === 'open' && state === 'open')) return;
+      last = state;
+      if (state === 'ended') {
+        workers.forEach((worker, other) => other === at || worker.close());
+        if (problem?.type === FINISHED && options.onFinish) tell(options.onFinish);
+      }
+      onState(...change);
+    })));
+  const ends = workers.map(worker => worker.done);
+  const done = Promise.allSettled(ends).then(() => Promise.all(ends)).then(() => {});
+  done.catch(() => {}); // `onState` has told of the failure
+  return { consumer, done, close: () => Promise.all(workers.map(worker => worker.close())).then(() => {}) };
+}
+
+/**
+ * @param {string} stream
+ * @returns {NonNullable<Api.ConsumeOptions['onState']>}
+ */
+function logOfStates(stream) {
+  let warned = false;
+  return (state, problem) => {
+    if (state === 'ended' && problem?.type !== FINISHED) console.error(`consuming '${stream}' ended`, problem);
+    if (state === 'waiting' && !warned) console.warn(`consuming '${stream}' waits, and tries again`, problem);
+    warned = state === 'waiting';
+  };
+}
