@@ -16,8 +16,8 @@ import org.jspecify.annotations.Nullable;
  * The way of one producer's appends: to the client's URL, or in a spread stream to the owner of the producer's member.
  *
  * <p>Seen from the client, the owner's address may be that of another server, which would store the events too. So an owner gets appends
- * only after it has shown the stream's generation. That check runs beside the appends, and none waits for it. Used under the producer's
- * lock.
+ * only after it has shown the stream's generation. That check runs beside the appends, and none waits for it. Used in the producer's
+ * turn.
  */
 final class AppendWay {
     /** Refusals that may be due to the address, and not to the append. */
@@ -30,26 +30,22 @@ final class AppendWay {
     private record Checked(Named named, Http node) {}
 
     private final Nodes nodes;
+    private final Lanes lanes;
     private final String stream;
     private @Nullable Named named;
     private @Nullable Future<?> check;
-    private String hint = "";
 
     // written by the check's thread too
     private volatile @Nullable Checked checked;
 
-    AppendWay(Nodes nodes, String stream) {
+    AppendWay(Nodes nodes, Lanes lanes, String stream) {
         this.nodes = nodes;
+        this.lanes = lanes;
         this.stream = stream;
     }
 
-    /** The server's advice in the last acknowledgement; empty if it had none. */
-    String hint() {
-        return hint;
-    }
-
     /** Makes one try. If the owner fails, the same request goes to the client's URL at once. */
-    Appended send(HttpRequest.Builder request, Duration within) {
+    Acknowledgement send(HttpRequest.Builder request, Duration within) {
         Http owner = owner(within);
         if (owner == null) {
             return send(nodes.home, request, within);
@@ -72,18 +68,18 @@ final class AppendWay {
         }
     }
 
-    private Appended send(Http node, HttpRequest.Builder request, Duration within) {
-        HttpResponse<byte[]> answer = node.call(request, within);
-        Appended appended = TidemarkException.understood("the server's answer isn't an acknowledgement", () -> {
-            JsonFields fields = JsonFields.of(answer.body());
-            hint = fields.text("hint", "");
-            return Appended.of(fields);
-        });
+    private Acknowledgement send(Http node, HttpRequest.Builder request, Duration within) {
+        HttpResponse<byte[]> answer = lanes.beside(() -> node.call(request, within));
+        Acknowledgement appended = TidemarkException.understood(
+                "the server's answer isn't an acknowledgement", () -> Acknowledgement.of(JsonFields.of(answer.body())));
         HttpHeaders headers = answer.headers();
         String member = headers.firstValue("Tidemark-Member").orElse(null);
         named = member == null
                 ? null
-                : new Named(headers.firstValue("Tidemark-Owner").orElse(""), member, Ids.generation(appended.cursor()));
+                : new Named(
+                        headers.firstValue("Tidemark-Owner").orElse(""),
+                        member,
+                        Ids.generation(appended.whole().cursor()));
         return appended;
     }
 

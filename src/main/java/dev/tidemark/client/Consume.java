@@ -9,6 +9,7 @@ import org.jspecify.annotations.Nullable;
 /** The options of a {@link Worker}. Immutable: each method gives a changed copy. */
 public final class Consume {
     static final int EVENTS_MAX = 10_000;
+    private static final int CONCURRENCY_MAX = 256;
 
     final @Nullable String consumer;
     final int max;
@@ -16,6 +17,7 @@ public final class Consume {
     final boolean untilDone;
     final @Nullable Duration timeout;
     final @Nullable Duration waitMax;
+    final int concurrency;
 
     private Consume(
             @Nullable String consumer,
@@ -23,23 +25,25 @@ public final class Consume {
             Map<String, ?> settings,
             boolean untilDone,
             @Nullable Duration timeout,
-            @Nullable Duration waitMax) {
+            @Nullable Duration waitMax,
+            int concurrency) {
         this.consumer = consumer;
         this.max = max;
         this.settings = settings;
         this.untilDone = untilDone;
         this.timeout = timeout;
         this.waitMax = waitMax;
+        this.concurrency = concurrency;
     }
 
     /** One event at a time, under a random name, until the worker is closed or the stream is finished. A new group begins with the earliest event. */
     public static Consume defaults() {
-        return new Consume(null, 1, Map.of(), false, null, null);
+        return new Consume(null, 1, Map.of(), false, null, null, 1);
     }
 
     /** Names the consumer. No other running worker of the group may have the name: a worker gives back what its name holds at its start. */
     public Consume as(String consumer) {
-        return new Consume(consumer, max, settings, untilDone, timeout, waitMax);
+        return new Consume(consumer, max, settings, untilDone, timeout, waitMax, concurrency);
     }
 
     /** Takes up to so many events at once, 1 to 10,000. They share one wait for the disk, and other workers can't have them meanwhile. */
@@ -47,18 +51,36 @@ public final class Consume {
         if (max < 1 || max > EVENTS_MAX) {
             throw new IllegalArgumentException("max is " + max + "; allowed is 1 to " + EVENTS_MAX);
         }
-        return new Consume(consumer, max, settings, untilDone, timeout, waitMax);
+        return new Consume(consumer, max, settings, untilDone, timeout, waitMax, concurrency);
+    }
+
+    /**
+     * Runs so many calls of the handler side by side, 1 to 256. Each has its own consumer, thread and {@link #max}, so a group's order holds.
+     * The consumers are named {@code NAME}, {@code NAME-2} and so on. An error that ends one ends all.
+     */
+    public Consume concurrency(int concurrency) {
+        if (concurrency < 1 || concurrency > CONCURRENCY_MAX) {
+            throw new IllegalArgumentException(
+                    "concurrency is " + concurrency + "; allowed is 1 to " + CONCURRENCY_MAX);
+        }
+        return new Consume(consumer, max, settings, untilDone, timeout, waitMax, concurrency);
     }
 
     /** The group's start and settings, as for {@link Group#create}. */
     public Consume settings(Map<String, ?> settings) {
         return new Consume(
-                consumer, max, Collections.unmodifiableMap(new LinkedHashMap<>(settings)), untilDone, timeout, waitMax);
+                consumer,
+                max,
+                Collections.unmodifiableMap(new LinkedHashMap<>(settings)),
+                untilDone,
+                timeout,
+                waitMax,
+                concurrency);
     }
 
     /** Ends the worker once the group has nothing new and nothing pending. The worker then doesn't wait for its stream to be created. */
     public Consume untilDone() {
-        return new Consume(consumer, max, settings, true, timeout, waitMax);
+        return new Consume(consumer, max, settings, true, timeout, waitMax, concurrency);
     }
 
     /**
@@ -67,11 +89,11 @@ public final class Consume {
      * ones. With 16 such calls, the worker ends.
      */
     public Consume timeout(Duration limit) {
-        return new Consume(consumer, max, settings, untilDone, Tries.limit(limit), waitMax);
+        return new Consume(consumer, max, settings, untilDone, Tries.limit(limit), waitMax, concurrency);
     }
 
     /** Waits only so long for a stream that doesn't exist, also with {@link #untilDone}. Then the worker ends with status 404. */
     public Consume waiting(Duration atMost) {
-        return new Consume(consumer, max, settings, untilDone, timeout, Tries.limit(atMost));
+        return new Consume(consumer, max, settings, untilDone, timeout, Tries.limit(atMost), concurrency);
     }
 }

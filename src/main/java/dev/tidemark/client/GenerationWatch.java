@@ -6,7 +6,7 @@ import java.util.Objects;
 import java.util.function.Consumer;
 import java.util.function.Function;
 
-/** Notices that a producer's stream has expired or was deleted between two appends. Used under the producer's lock. */
+/** Notices that a producer's stream has expired or was deleted between two appends. Used in the producer's turn. */
 final class GenerationWatch {
     private final String gone;
 
@@ -19,6 +19,10 @@ final class GenerationWatch {
         gone = "stream '" + stream + "' expired or was deleted after this writer's last append";
     }
 
+    boolean addsConditions() {
+        return fails;
+    }
+
     void failInstead() {
         fails = true;
     }
@@ -27,7 +31,7 @@ final class GenerationWatch {
      * Makes one try of an append. A producer that must fail expects its own last event, because such an append never creates a stream. If the
      * refusal shows that the stream is still there, the append goes without that condition.
      */
-    Appended send(Expect expect, Function<Expect, Appended> send) {
+    Acknowledgement send(Expect expect, Function<Expect, Acknowledgement> send) {
         if (failed) {
             throw failure(Stored.NO, "nothing was stored");
         }

@@ -7,7 +7,8 @@ import org.jspecify.annotations.Nullable;
 /**
  * Works on the events that a {@link Worker} takes. All methods are called on the worker's own thread, one call after the other. If another
  * method than {@link #handle} throws, the worker ends with {@link TidemarkException#SUBSCRIBER_FAILED}, and gives back what it holds.
- * With {@link Consume#timeout}, {@link #handle} runs on other threads.
+ * With {@link Consume#timeout}, {@link #handle} runs on other threads. With {@link Consume#concurrency}, each consumer calls from its own
+ * thread, side by side; {@link #onFinish} and {@link #ended} are still called once.
  */
 @FunctionalInterface
 public interface Handler {

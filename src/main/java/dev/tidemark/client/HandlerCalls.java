@@ -1,6 +1,7 @@
 package dev.tidemark.client;
 
 import java.time.Duration;
+import java.util.Arrays;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ExecutionException;
@@ -29,6 +30,17 @@ final class HandlerCalls {
     /** True on the thread of a call with a time limit. */
     boolean isInside() {
         return running.contains(Thread.currentThread());
+    }
+
+    /** True if a call with a time limit waits in {@code System.exit}. */
+    boolean exits() {
+        return running.stream().anyMatch(HandlerCalls::exits);
+    }
+
+    static boolean exits(Thread thread) {
+        return Arrays.stream(thread.getStackTrace())
+                .anyMatch(frame -> frame.getClassName().equals("java.lang.Runtime")
+                        && frame.getMethodName().equals("exit"));
     }
 
     /** Throws the handler's exception, or {@link TimeoutException} at the limit. */

@@ -5,6 +5,9 @@ import java.io.IOException;
 import java.io.InputStream;
 import java.net.ConnectException;
 import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.net.Proxy;
+import java.net.ProxySelector;
 import java.net.URI;
 import java.net.URLEncoder;
 import java.net.UnknownHostException;
@@ -17,8 +20,10 @@ import java.net.http.HttpResponse.ResponseInfo;
 import java.net.http.HttpTimeoutException;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
+import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.atomic.AtomicReference;
@@ -63,9 +68,11 @@ final class Http {
         return new Http(node, credentials, ownClient, client);
     }
 
-    /** A copy, for this node, of a request that was made for another one. Neither has a path prefix, and the request has no query. */
+    /** A copy, for this node, of a request that was made for another one. Neither has a path prefix. */
     HttpRequest.Builder taken(HttpRequest.Builder request) {
-        return request.copy().uri(URI.create(standIn + request.build().uri().getRawPath()));
+        URI address = request.build().uri();
+        String query = address.getRawQuery() == null ? "" : "?" + address.getRawQuery();
+        return request.copy().uri(URI.create(standIn + address.getRawPath() + query));
     }
 
     private static HttpClient fresh() {
@@ -145,6 +152,13 @@ final class Http {
         return request;
     }
 
+    /** A copy of a query with one more parameter. */
+    static Map<String, String> with(Map<String, String> query, String name, String value) {
+        Map<String, String> more = new TreeMap<>(query);
+        more.put(name, value);
+        return more;
+    }
+
     /** Percent-encodes all characters that aren't unreserved in RFC 3986. */
     private static String encode(String text) {
         if (!StandardCharsets.UTF_8.newEncoder().canEncode(text)) {
@@ -164,9 +178,17 @@ final class Http {
      * @throws TidemarkException if no answer comes, or the answer isn't a success
      */
     HttpResponse<byte[]> call(HttpRequest.Builder request, Duration within) {
-        HttpResponse<byte[]> response = send(request.timeout(within), HttpResponse.BodyHandlers.ofByteArray());
+        return succeeded(send(request.timeout(within), WholeBody.handler(within), credentials.isRenewable()));
+    }
+
+    /** The same as {@link #call}, but a refused token fails. So this thread never waits for the user's supplier. */
+    HttpResponse<byte[]> callWithoutRenewal(HttpRequest.Builder request, Duration within) {
+        return succeeded(send(request.timeout(within), WholeBody.handler(within), false));
+    }
+
+    private HttpResponse<byte[]> succeeded(HttpResponse<byte[]> response) {
         if (response.statusCode() / 100 != 2) {
-            throw TidemarkException.ofAnswer(response.statusCode(), retryAfterMs(response.headers()), response.body());
+            throw refusal(response, response.body());
         }
         return response;
     }
@@ -209,13 +231,12 @@ final class Http {
     /** The same as {@link #open}, with the answer's head. */
     HttpResponse<InputStream> begin(HttpRequest.Builder request, Duration headWithin) {
         HttpResponse<InputStream> response =
-                send(request.timeout(headWithin), HttpResponse.BodyHandlers.ofInputStream());
+                send(request.timeout(headWithin), HttpResponse.BodyHandlers.ofInputStream(), credentials.isRenewable());
         if (response.statusCode() / 100 == 2) {
             return response;
         }
         try (InputStream body = response.body()) {
-            throw TidemarkException.ofAnswer(
-                    response.statusCode(), retryAfterMs(response.headers()), body.readNBytes(PROBLEM_BYTES_MAX));
+            throw refusal(response, body.readNBytes(PROBLEM_BYTES_MAX));
         } catch (IOException e) {
             throw lost(e);
         }
@@ -250,17 +271,32 @@ final class Http {
                 head.statusCode(), retryAfterMs(head.headers()), body.readNBytes(PROBLEM_BYTES_MAX));
     }
 
+    private TidemarkException refusal(HttpResponse<?> head, byte[] body) {
+        return TidemarkException.ofAnswer(head.statusCode(), retryAfterMs(head.headers()), body, throughProxy());
+    }
+
+    /** Words that name the proxy of this server's requests; empty without one. */
+    private String throughProxy() {
+        ProxySelector proxies = client().proxy().orElseGet(ProxySelector::getDefault);
+        List<Proxy> chosen = proxies == null ? List.of() : proxies.select(standIn);
+        return !chosen.isEmpty()
+                        && chosen.get(0).type() == Proxy.Type.HTTP
+                        && chosen.get(0).address() instanceof InetSocketAddress proxy
+                ? " (through the proxy " + proxy.getHostString() + ":" + proxy.getPort() + ")"
+                : "";
+    }
+
     private static long retryAfterMs(HttpHeaders headers) {
         String seconds = headers.firstValue("Retry-After").orElse("");
         return seconds.matches("\\d{1,6}") ? Long.parseLong(seconds) * 1_000 : 0;
     }
 
     /** Sends a request, and once more if its token is refused and can be renewed. */
-    private <T> HttpResponse<T> send(HttpRequest.Builder request, HttpResponse.BodyHandler<T> handler) {
+    private <T> HttpResponse<T> send(HttpRequest.Builder request, HttpResponse.BodyHandler<T> handler, boolean renews) {
         try {
             String token = credentials.current();
             HttpResponse<T> response = client().send(addressed(request, token), handler);
-            if (response.statusCode() != 401 || !credentials.isRenewable()) {
+            if (response.statusCode() != 401 || !renews) {
                 return response;
             }
             if (response.body() instanceof InputStream unread) {
@@ -285,12 +321,13 @@ final class Http {
     /** The failure for a connection that couldn't be made, or broke. */
     TidemarkException lost(Throwable e) {
         if (e instanceof ConnectException || e instanceof HttpConnectTimeoutException) {
-            return TidemarkException.of(TidemarkException.NOT_CONNECTED, "can't connect to " + base, true, e);
+            return TidemarkException.of(
+                    TidemarkException.NOT_CONNECTED, "can't connect to " + base + throughProxy(), true, e);
         }
         String what = e instanceof HttpTimeoutException
                 ? "no answer in time from " + base
                 : "the connection to " + base + " was lost" + (e.getMessage() == null ? "" : ": " + e.getMessage());
-        return TidemarkException.of(TidemarkException.CONNECTION_LOST, what, true, e);
+        return TidemarkException.of(TidemarkException.CONNECTION_LOST, what + throughProxy(), true, e);
     }
 
     @Override

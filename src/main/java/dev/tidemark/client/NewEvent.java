@@ -71,6 +71,10 @@ public final class NewEvent {
         return new NewEvent(contentType, payload, when);
     }
 
+    boolean claimsTime() {
+        return time != null;
+    }
+
     /** Writes the event to {@code out} as one line of {@link #ENVELOPES}. */
     void writeEnvelope(ByteArrayOutputStream out) {
         out.write('{');

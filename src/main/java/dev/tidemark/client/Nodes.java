@@ -27,12 +27,8 @@ final class Nodes {
     private static final Pattern LOOPBACK =
             Pattern.compile("(?i)https?://(localhost|127\\.[\\d.]+|0\\.0\\.0\\.0|\\[[0:]+1?])(:\\d+)?");
     /** Threads for requests that run side by side. On two processors, {@code sendAsync} would start a thread for each. */
-    private static final ExecutorService SENDERS =
-            new ThreadPoolExecutor(0, Integer.MAX_VALUE, 10, TimeUnit.SECONDS, new SynchronousQueue<>(), task -> {
-                Thread thread = new Thread(task, "tidemark-request");
-                thread.setDaemon(true);
-                return thread;
-            });
+    static final ExecutorService SENDERS =
+            new ThreadPoolExecutor(0, Integer.MAX_VALUE, 10, TimeUnit.SECONDS, new SynchronousQueue<>(), Nodes::daemon);
 
     /** The client's own URL. */
     final Http home;
@@ -98,6 +94,12 @@ final class Nodes {
             cache.clear();
         }
         cache.put(key, value);
+    }
+
+    static Thread daemon(Runnable requests) {
+        Thread thread = new Thread(requests, "tidemark-request");
+        thread.setDaemon(true);
+        return thread;
     }
 
     /** Runs a request on a daemon thread. */

@@ -1,25 +1,19 @@
 package dev.tidemark.client;
 
-import dev.tidemark.client.wire.JsonText;
-import java.io.ByteArrayOutputStream;
-import java.net.http.HttpRequest;
-import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.List;
-import java.util.Map;
 import java.util.Objects;
-import java.util.TreeMap;
-import java.util.concurrent.locks.ReentrantLock;
+import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
-import java.util.function.Supplier;
-import org.jspecify.annotations.Nullable;
+import java.util.function.Predicate;
 
 /**
  * A writer to one stream. Its appends are stored exactly once and in order, however often they have to be sent: each carries the producer's
  * id, its epoch, and a number that rises by one.
  *
- * <p>Any thread may append. Appends run in the order of the calls, and each waits for its acknowledgement. For more throughput, append batches or
- * use several producers. In a spread stream, a producer sends to the node of its member: see {@link TidemarkClient.Builder#direct}.
+ * <p>Any thread may append. Appends run in the order of the calls. Calls that wait at the same time go to the server as one
+ * append, under one number, and each gets its own outcome. In a spread stream, a producer sends to the node of its member, unless it
+ * shares the request with others: see {@link TidemarkClient.Builder#direct}.
  *
  * <p>If an append fails with {@link TidemarkException.Stored#UNKNOWN}, its events may have been stored. The producer is then <em>in
  * doubt</em>, and further appends throw {@link IllegalStateException}. Call {@link #resend} to settle the append, at any time within the 24
@@ -27,40 +21,19 @@ import org.jspecify.annotations.Nullable;
  * stored, and the producer goes on as before.
  */
 public final class Producer {
-    private record Append(HttpRequest.Builder request, Expect expect) {}
-
-    private final AppendWay way;
-    private final Tries tries;
     private final String stream;
-    private final Http home;
     private final String id;
-    private final ReentrantLock oneAtATime = new ReentrantLock(true);
+    private final SendBuffer buffer;
+    private final ProducerState state;
+    private final CallQueue queue;
 
-    // guarded by oneAtATime
-    private final Map<String, String> lifetimes = new TreeMap<>();
-    private final GenerationWatch generation;
-    private HttpRequest.Builder template;
-    private Consumer<String> warn =
-            message -> System.getLogger(Producer.class.getName()).log(System.Logger.Level.WARNING, message);
-    private boolean warnedOfLifetime;
-    private long epoch;
-    private long seq;
-    private @Nullable Append open;
-
-    Producer(Nodes nodes, Tries tries, String stream, String id, long epoch, long seq) {
-        this.way = new AppendWay(nodes, stream);
-        this.generation = new GenerationWatch(stream);
-        this.tries = tries;
+    /** @param joins false for a call that must have a number of its own */
+    Producer(Writing writing, String stream, String id, long epoch, long seq, Predicate<AppendCall> joins) {
         this.stream = stream;
         this.id = id;
-        this.home = nodes.home;
-        this.template = template(home, lifetimes, stream, id);
-        this.epoch = epoch;
-        this.seq = seq;
-    }
-
-    private static HttpRequest.Builder template(Http home, Map<String, String> query, String stream, String id) {
-        return home.request(query, "streams", stream, "events").header("Producer-Id", id);
+        buffer = writing.buffer;
+        state = new ProducerState(writing, stream, id, epoch, seq);
+        queue = new CallQueue(state, writing, joins);
     }
 
     /**
@@ -86,9 +59,12 @@ public final class Producer {
 
     private Producer withLifetime(String setting, Duration idle) {
         String written = Lifetimes.written(setting, idle);
-        return alone(() -> {
-            lifetimes.put(setting, written);
-            template = template(home, lifetimes, stream, id);
+        return changed(() -> state.lifetime(setting, written));
+    }
+
+    private Producer changed(Runnable change) {
+        return queue.alone(() -> {
+            change.run();
             return this;
         });
     }
@@ -100,10 +76,7 @@ public final class Producer {
      * @return this producer
      */
     public Producer onWarning(Consumer<String> warning) {
-        return alone(() -> {
-            warn = Objects.requireNonNull(warning);
-            return this;
-        });
+        return changed(() -> state.warn = Objects.requireNonNull(warning));
     }
 
     /**
@@ -114,10 +87,7 @@ public final class Producer {
      * @return this producer
      */
     public Producer failIfRecreated() {
-        return alone(() -> {
-            generation.failInstead();
-            return this;
-        });
+        return changed(state.generation::failInstead);
     }
 
     /** Appends one event, as {@link #append(List)} does. */
@@ -145,10 +115,7 @@ public final class Producer {
 
     /** Appends as {@link #append(List)} if the condition holds. The retry of an append that was stored succeeds. */
     public Appended append(List<NewEvent> events, Expect expect) {
-        if (events.isEmpty()) {
-            throw new IllegalArgumentException("nothing to append");
-        }
-        return append(NewEvent.ENVELOPES, envelopes(events).toByteArray(), expect);
+        return queue.await(AppendCall.of(events, expect));
     }
 
     /**
@@ -170,23 +137,7 @@ public final class Producer {
     /** Finishes as {@link #finish(List, String)} if the condition holds. */
     public Appended finish(List<NewEvent> last, String reason, Expect expect) {
         Objects.requireNonNull(reason, "a finish needs a reason, such as done");
-        ByteArrayOutputStream body = envelopes(last);
-        body.writeBytes(("{\"finish\":" + JsonText.quote(reason) + "}\n").getBytes(StandardCharsets.UTF_8));
-        return alone(() -> {
-            Appended finish = append(NewEvent.ENVELOPES, body.toByteArray(), expect);
-            if (finish.duplicate()) {
-                // If the finish is that of an earlier request, the server hasn't counted this one.
-                epoch++;
-                seq = 0;
-            }
-            return finish;
-        });
-    }
-
-    private static ByteArrayOutputStream envelopes(List<NewEvent> events) {
-        ByteArrayOutputStream body = new ByteArrayOutputStream();
-        events.forEach(event -> event.writeEnvelope(body));
-        return body;
+        return queue.await(AppendCall.ofFinish(last, reason, expect));
     }
 
     /**
@@ -202,49 +153,57 @@ public final class Producer {
 
     /** Appends as {@link #append(String, byte[])} if the condition holds. */
     public Appended append(String contentType, byte[] body, Expect expect) {
-        return alone(() -> {
-            if (open != null) {
-                throw new IllegalStateException("an earlier append is in doubt: resend() or abandon() it first");
-            }
-            HttpRequest.Builder request = template.copy()
-                    .header("Content-Type", contentType)
-                    .header("Producer-Epoch", Long.toString(epoch))
-                    .header("Producer-Seq", Long.toString(seq))
-                    .POST(HttpRequest.BodyPublishers.ofByteArray(body));
-            return send(new Append(request, expect));
-        });
+        return queue.await(AppendCall.ofBody(contentType, body, expect));
     }
 
-    private <T> T alone(Supplier<T> task) {
-        oneAtATime.lock();
-        try {
-            return task.get();
-        } finally {
-            oneAtATime.unlock();
-        }
+    /** Sends one event, as {@link #send(List)} does. */
+    public CompletableFuture<Appended> send(NewEvent event) {
+        return send(List.of(event));
+    }
+
+    /**
+     * Appends as {@link #append(List)}, without waiting for the acknowledgement. Only a full {@link TidemarkClient.Builder#bufferBytes
+     * buffer} makes the caller wait. A refused call doesn't stop later ones. While the producer is in doubt, they fail with
+     * {@link TidemarkException#IN_DOUBT}.
+     *
+     * @return the outcome. One thread of the client completes all futures, those of a producer in order, so keep callbacks short. Cancelling
+     *     doesn't stop the append
+     * @throws TidemarkException {@link TidemarkException#BUFFER_FULL} if there is no room before the deadline
+     * @throws IllegalStateException if the client is closed
+     */
+    public CompletableFuture<Appended> send(List<NewEvent> events) {
+        AppendCall call = AppendCall.of(events, Expect.anything());
+        SendBuffer.Entry entry = buffer.add(this, call);
+        call.sent = entry;
+        queue.add(call);
+        return entry.future;
+    }
+
+    /**
+     * Waits until all earlier calls of {@link #send} have ended.
+     *
+     * @throws TidemarkException once, if any has failed and its future wasn't asked with {@code get}, {@code join}, {@code handle},
+     *     {@code whenComplete} or {@code exceptionally}. Its {@code stored} covers all such calls
+     */
+    public void flush() {
+        buffer.flush(this);
     }
 
     /** True if it isn't known whether the last append was stored. */
     public boolean inDoubt() {
-        return alone(() -> open != null);
-    }
-
-    private Append appendInDoubt() {
-        if (open == null) {
-            throw new IllegalStateException("no append is in doubt");
-        }
-        return open;
+        return queue.alone(state::inDoubt);
     }
 
     /**
-     * Sends the append in doubt again, under its old number.
+     * Sends the append in doubt again, under its old number. If several threads had calls in it, each may resend, and gets its own
+     * acknowledgement.
      *
      * @return its acknowledgement; the events are stored once, even if an earlier try had stored them
      * @throws TidemarkException if this try fails too; the append then stays in doubt
      * @throws IllegalStateException if no append is in doubt
      */
     public Appended resend() {
-        return alone(() -> send(appendInDoubt()));
+        return queue.alone(state::resend).get();
     }
 
     /**
@@ -254,41 +213,7 @@ public final class Producer {
      * @throws IllegalStateException if no append is in doubt
      */
     public void abandon() {
-        var unused = alone(() -> {
-            Append abandoned = appendInDoubt();
-            open = null;
-            epoch++;
-            seq = 0;
-            return abandoned;
-        });
-    }
-
-    private Appended send(Append append) {
-        Appended appended = settle(append);
-        open = null;
-        seq++;
-        generation.acknowledged(appended, warn);
-        if (!warnedOfLifetime
-                && !way.hint().isEmpty()
-                && lifetimes.keySet().stream().anyMatch(way.hint()::contains)) {
-            warnedOfLifetime = true;
-            warn.accept(way.hint());
-        }
-        return appended;
-    }
-
-    private Appended settle(Append append) {
-        boolean wasOpen = open != null;
-        try {
-            return tries.append(
-                    within -> generation.send(append.expect, expect -> way.send(expect.on(append.request), within)));
-        } catch (TidemarkException e) {
-            if (wasOpen || e.stored() == TidemarkException.Stored.UNKNOWN) {
-                open = append;
-                throw e.with(TidemarkException.Stored.UNKNOWN, "");
-            }
-            throw e;
-        }
+        var unused = changed(state::abandon);
     }
 
     /** The producer's id, as the server knows it. */
@@ -296,9 +221,9 @@ public final class Producer {
         return id;
     }
 
-    /** Number of the next append in this epoch, or of the one in doubt. */
+    /** Number of the next append in this epoch, or of the one in doubt. Waits for all earlier calls. */
     public long seq() {
-        return alone(() -> seq);
+        return queue.alone(state::seq);
     }
 
     /** Name of the stream. */

@@ -11,7 +11,9 @@ import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
+import java.util.Collections;
 import java.util.HashMap;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -23,25 +25,34 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A client of one Tidemark server or cluster. Any thread. Nothing has to be closed: unused connections end by themselves.
+ * A client of one Tidemark server or cluster. Any thread. Unused connections end by themselves, so only a program that uses
+ * {@link Producer#send} has to close its client.
  *
  * <p>Calls wait on the caller's thread. A failed call is retried while that can help, with growing pauses and jitter, until
  * {@link Builder#deadline}. A call that still fails throws {@link TidemarkException}. Only {@link #subscribe} and {@link #consume} call
  * back, each on a thread of its own.
  */
-public final class TidemarkClient {
+public final class TidemarkClient implements AutoCloseable {
+    private static final Predicate<TidemarkException> ALWAYS = failed -> true;
+
     private final Http http;
     private final Tries tries;
-    private final Nodes nodes;
     private final Tails tails;
     private final ManyWriter many;
+    private final Writing writing;
+    private final Predicate<AppendCall> joins;
 
     private TidemarkClient(Builder builder, Time time) {
         http = new Http(builder.base, new Credentials(builder.token, builder.tokens), builder.httpClient);
         tries = new Tries(time, builder.deadline, builder.answerWithin, builder.retryIf);
-        nodes = new Nodes(http, time, builder.direct);
+        Nodes nodes = new Nodes(http, time, builder.direct);
         tails = new Tails(nodes);
         many = new ManyWriter(http, tries);
+        boolean shares = builder.shareRequests;
+        Lanes lanes = new Lanes(http, time, Collections.min(List.of(builder.answerWithin, builder.deadline)), shares);
+        writing = new Writing(nodes, tries, lanes, new SendBuffer(builder.bufferBytes, builder.deadline, time));
+        boolean callersDecide = !ALWAYS.equals(builder.retryIf);
+        joins = call -> call.sent != null || (shares && !callersDecide);
     }
 
     /**
@@ -71,8 +82,10 @@ public final class TidemarkClient {
         private @Nullable HttpClient httpClient;
         private Duration deadline = Duration.ofSeconds(30);
         private Duration answerWithin = Duration.ofSeconds(10);
-        private Predicate<TidemarkException> retryIf = failed -> true;
+        private Predicate<TidemarkException> retryIf = ALWAYS;
         private boolean direct = true;
+        private boolean shareRequests = true;
+        private long bufferBytes = 32 << 20;
 
         private Builder(String url) {
             String message = "'" + UserInfo.hidden(url) + "' isn't a URL such as http://127.0.0.1:8440";
@@ -137,7 +150,8 @@ public final class TidemarkClient {
 
         /**
          * Decides whether to retry a call that failed and can succeed later; by default always. The predicate is asked on the caller's
-         * thread, before the pause. For an append, {@link TidemarkException#stored} covers all tries so far.
+         * thread, before the pause. For an append, {@link TidemarkException#stored} covers all tries so far. Each caller decides for
+         * itself, so the threads of one producer then don't share an append. For {@link Producer#send}, a thread of the client asks.
          */
         public Builder retryIf(Predicate<TidemarkException> retryIf) {
             this.retryIf = retryIf;
@@ -154,6 +168,27 @@ public final class TidemarkClient {
          */
         public Builder direct(boolean direct) {
             this.direct = direct;
+            return this;
+        }
+
+        /**
+         * Decides whether appends that wait at the same time share a request, also across streams; by default they do. Otherwise only the
+         * calls of one producer's {@link Producer#send} do.
+         */
+        public Builder shareRequests(boolean shareRequests) {
+            this.shareRequests = shareRequests;
+            return this;
+        }
+
+        /**
+         * Limits the memory of all open calls of {@link Producer#send}; 32 MiB by default. A call counts its encoded events and 256 bytes. One
+         * that is larger than the limit waits until it is alone.
+         */
+        public Builder bufferBytes(long bufferBytes) {
+            if (bufferBytes < 1) {
+                throw new IllegalArgumentException("bufferBytes is " + bufferBytes + "; allowed is 1 or more");
+            }
+            this.bufferBytes = bufferBytes;
             return this;
         }
 
@@ -188,22 +223,38 @@ public final class TidemarkClient {
      * @param epoch 0 or more, and higher than every epoch that this id had before
      */
     public Producer producer(String stream, String id, long epoch) {
-        return producer(stream, id, epoch, 0);
+        return producer(stream, id, epoch, 0, joins);
     }
 
     /**
      * A producer that goes on exactly where an earlier run of the program was cut off. If that run noted {@link Producer#seq} and its
-     * events before each append, this one begins with the same append: the server stores it once.
+     * events before each append, this one begins with the same append: the server stores it once. Each call of this producer has
+     * a number of its own, even if several wait.
      *
      * @param id as for {@link #producer(String, String, long)}
      * @param epoch epoch of the earlier run, 0 or more
      * @param seq number of the next append, 0 or more
      */
     public Producer producer(String stream, String id, long epoch, long seq) {
+        return producer(stream, id, epoch, seq, call -> false);
+    }
+
+    private Producer producer(String stream, String id, long epoch, long seq, Predicate<AppendCall> joining) {
         if (epoch < 0 || seq < 0) {
             throw new IllegalArgumentException("epochs and numbers begin at 0");
         }
-        return new Producer(nodes, tries, stream, id, epoch, seq);
+        return new Producer(writing, stream, id, epoch, seq, joining);
+    }
+
+    /** Does {@link Producer#flush} for all producers of this client. */
+    public void flush() {
+        writing.buffer.flush(null);
+    }
+
+    /** Refuses further calls of {@link Producer#send}, and does {@link #flush}. Other calls, subscriptions and workers go on. */
+    @Override
+    public void close() {
+        writing.buffer.close();
     }
 
     /**
@@ -293,7 +344,7 @@ public final class TidemarkClient {
 
     /**
      * Works as one consumer of a group, and returns at once. Creates the group if need be, and waits for a stream that doesn't exist yet. The
-     * worker survives restarts of the server. For more events at a time, start more workers.
+     * worker survives restarts of the server. For more events at a time, see {@link Consume#concurrency}.
      *
      * @return the running worker, which calls {@code handler} on a daemon thread of its own
      */
@@ -372,11 +423,39 @@ public final class TidemarkClient {
      * @return true if this call created the stream; false if there was one already, perhaps from an earlier try whose answer was lost
      */
     public boolean create(String stream, Map<String, ?> settings) {
+        return put(stream, settings).statusCode() == 201;
+    }
+
+    /**
+     * All settings of a stream, also those that have their defaults, as texts such as {@code 1000} or {@code 30s}.
+     *
+     * @throws TidemarkException with status 404 if there is no such stream
+     */
+    public Map<String, String> settings(String stream) {
+        return settingsIn(call(http.request(Map.of(), "streams", stream)));
+    }
+
+    /** Changes settings as {@link #create} does, and returns all {@link #settings}. */
+    public Map<String, String> configure(String stream, Map<String, ?> changes) {
+        return settingsIn(put(stream, changes));
+    }
+
+    private static Map<String, String> settingsIn(HttpResponse<byte[]> response) {
+        return understood(response, body -> {
+            JsonFields fields =
+                    JsonFields.of(Objects.requireNonNullElse(JsonFields.of(body).raw("settings"), new byte[0]));
+            Map<String, String> settings = new LinkedHashMap<>();
+            fields.names().forEach(name -> settings.computeIfAbsent(name, fields::text));
+            return Collections.unmodifiableMap(settings);
+        });
+    }
+
+    private HttpResponse<byte[]> put(String stream, Map<String, ?> settings) {
         String json = JsonText.write(settings);
         HttpRequest.Builder request = http.request(Map.of(), "streams", stream)
                 .header("Content-Type", "application/json")
                 .PUT(HttpRequest.BodyPublishers.ofString(json, StandardCharsets.UTF_8));
-        return call(request).statusCode() == 201;
+        return call(request);
     }
 
     /** Deletes a stream with its live log and archive. Does nothing if there is no such stream. */

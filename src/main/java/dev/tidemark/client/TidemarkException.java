@@ -37,6 +37,10 @@ public final class TidemarkException extends RuntimeException {
     public static final String NO_TOKEN = "urn:tidemark:client:no_token";
     /** The stream expired or was deleted between two appends; see {@link Producer#failIfRecreated}. */
     public static final String RECREATED = "urn:tidemark:client:recreated";
+    /** The events of a {@link Producer#send} weren't sent, because an earlier append is in doubt. */
+    public static final String IN_DOUBT = "urn:tidemark:client:in_doubt";
+    /** A {@link Producer#send} found no room before the deadline; see {@link TidemarkClient.Builder#bufferBytes}. */
+    public static final String BUFFER_FULL = "urn:tidemark:client:buffer_full";
 
     private static final long serialVersionUID = 1L;
     private static final int STREAMS_SHOWN_MAX = 5;
@@ -111,11 +115,16 @@ public final class TidemarkException extends RuntimeException {
      * @param retryAfterMs pause that the server asks for, milliseconds
      */
     static TidemarkException ofAnswer(int status, long retryAfterMs, byte[] body) {
+        return ofAnswer(status, retryAfterMs, body, "");
+    }
+
+    /** @param way words about the request's way, for an answer that isn't Tidemark's */
+    static TidemarkException ofAnswer(int status, long retryAfterMs, byte[] body, String way) {
         try {
             JsonFields fields = JsonFields.of(body);
             return ofProblem(status, fields.text("type", "about:blank"), retryAfterMs, fields);
         } catch (JsonFields.Malformed e) {
-            String detail = "the server, or something before it, answered with HTTP status " + status;
+            String detail = "the server, or something before it, answered with HTTP status " + status + way;
             return new TidemarkException(
                     status, "about:blank", detail, mayPass(status), null, retryAfterMs, null, null);
         }

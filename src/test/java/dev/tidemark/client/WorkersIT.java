@@ -25,6 +25,8 @@ import java.util.Random;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.CyclicBarrier;
+import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Nested;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -53,6 +55,29 @@ class WorkersIT {
     private static TidemarkException endOf(Worker worker) {
         return (TidemarkException)
                 assertThrows(CompletionException.class, worker.done()::join).getCause();
+    }
+
+    @Test
+    void handlersRunSideBySideAndEndTogether() {
+        filled("side", 8, "");
+        CyclicBarrier together = new CyclicBarrier(4);
+        Worker worker = tidemark.consume("side", "g", Consume.defaults().as("w").concurrency(4), event -> {
+            if (note(event) == 99) {
+                throw new NotTried(new IllegalStateException("fatal"));
+            }
+            together.await(Waiting.DEADLINE_S, TimeUnit.SECONDS);
+        });
+        Group group = tidemark.group("side", "g");
+        Waiting.await().until(() -> group.show().acknowledged() == 8);
+        assertEquals(
+                List.of("w", "w-2", "w-3", "w-4"),
+                group.show().consumers().stream()
+                        .map(one -> one.name())
+                        .sorted()
+                        .toList());
+        tidemark.producer("side").append(NewEvent.json("99"));
+        assertEquals(TidemarkException.SUBSCRIBER_FAILED, endOf(worker).type());
+        assertThrows(IllegalArgumentException.class, () -> Consume.defaults().concurrency(0));
     }
 
     @Test

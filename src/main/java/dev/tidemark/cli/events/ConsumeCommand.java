@@ -53,6 +53,12 @@ public final class ConsumeCommand extends StreamCommand {
     private int max = 1;
 
     @Option(
+            names = "--concurrency",
+            paramLabel = "N",
+            description = "Handle so many events side by side, as the consumers NAME, NAME-2 and so on (default: 1).")
+    private int concurrency = 1;
+
+    @Option(
             names = "--set",
             paramLabel = "KEY=VALUE",
             description = "A setting of the group, or its start, as for 'groups create'. May be repeated.")
@@ -125,7 +131,7 @@ public final class ConsumeCommand extends StreamCommand {
         Duration waitMax = waitLimit.time();
         options = waitMax == null ? options : options.waiting(waitMax);
         try {
-            return options.max(max);
+            return options.max(max).concurrency(concurrency);
         } catch (IllegalArgumentException e) {
             throw CommandFailure.usage("--" + e.getMessage());
         }

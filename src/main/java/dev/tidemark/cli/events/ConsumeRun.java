@@ -18,7 +18,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Consumes across restarts of the server. If the server isn't there at the first try, the run fails, because the address may be wrong. While
- * the worker runs, the terminal belongs to its thread.
+ * the worker runs, its threads use the terminal under this object's lock.
  */
 final class ConsumeRun implements Handler {
     /** The exit code with which a command makes a dead letter: {@code EX_DATAERR} of sysexits.h. */
@@ -63,7 +63,7 @@ final class ConsumeRun implements Handler {
         return CommandFailure.of(end, server.toString(), line -> line);
     }
 
-    // ---- calls from the worker, on its thread
+    // ---- calls from the worker, on its threads
 
     @Override
     public void handle(Event event) throws IOException, InterruptedException {
@@ -82,38 +82,38 @@ final class ConsumeRun implements Handler {
         }
     }
 
-    private int print(Event event) {
+    private synchronized int print(Event event) {
         printer.print(event);
         terminal.flush();
         return 0;
     }
 
     @Override
-    public void failed(Event event, Exception why) {
+    public synchronized void failed(Event event, Exception why) {
         terminal.note(event.id() + ": " + why.getMessage() + " in delivery " + event.deliveries()
                 + (why instanceof Rejection ? "; it is a dead letter" : ""));
     }
 
     @Override
-    public void onDeadLetter(Event event, Exception why) {
+    public synchronized void onDeadLetter(Event event, Exception why) {
         if (!(why instanceof Rejection)) {
             terminal.note(event.id() + ": that was its last delivery; it is a dead letter");
         }
     }
 
     @Override
-    public void gap(Gap gap) {
+    public synchronized void gap(Gap gap) {
         printer.note(gap);
     }
 
     @Override
-    public void connected() {
+    public synchronized void connected() {
         everAnswered = true;
         lossNoted = false;
     }
 
     @Override
-    public void disconnected(TidemarkException why, Duration retryIn) {
+    public synchronized void disconnected(TidemarkException why, Duration retryIn) {
         everAnswered |= why.type().startsWith(TIDEMARKS);
         if (!everAnswered) {
             throw CommandFailure.of(why, server.toString(), line -> line);

@@ -62,6 +62,18 @@ public final class Ids {
         return cursor.toString();
     }
 
+    /** The cursor after an append, moved back to one of its events. Numbers of equal length sort as texts. */
+    public static String cursorUpTo(String cursor, String id) {
+        String limit = id.substring(PREFIX.length());
+        StringBuilder moved = new StringBuilder(cursor);
+        for (int at = 1 + DIGITS; at + DIGITS <= cursor.length(); at += DIGITS) {
+            if (cursor.substring(at, at + DIGITS).compareTo(limit) > 0) {
+                moved.replace(at, at + DIGITS, limit);
+            }
+        }
+        return moved.toString();
+    }
+
     /** The generation in a cursor; empty if the text is too short for one. */
     public static String generation(String cursor) {
         return cursor.length() > DIGITS ? cursor.substring(1, 1 + DIGITS) : "";

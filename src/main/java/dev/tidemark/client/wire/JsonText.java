@@ -1,6 +1,7 @@
 package dev.tidemark.client.wire;
 
 import java.nio.charset.StandardCharsets;
+import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
 import java.util.stream.Collectors;
@@ -19,6 +20,13 @@ public final class JsonText {
     public static byte[] decode(byte[] token) {
         if (token.length < 2 || token[0] != '"') {
             throw new JsonFields.Malformed("a string was expected");
+        }
+        int plain = 1;
+        while (plain < token.length && token[plain] != '\\' && token[plain] >= 0) {
+            plain++;
+        }
+        if (plain == token.length) {
+            return Arrays.copyOfRange(token, 1, token.length - 1);
         }
         String written = new String(token, 1, token.length - 2, StandardCharsets.UTF_8);
         StringBuilder text = new StringBuilder(written.length());

@@ -1,0 +1,106 @@
+package dev.tidemark.client;
+
+import java.nio.ByteBuffer;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Set;
+
+/** The calls of one producer that go to the server as one append, under one number. Used in the producer's turn. */
+final class AppendBatch {
+    /** Limits of an append that is made of several calls. */
+    static final int EVENTS_MAX = 1_000;
+
+    private static final int BYTES_MAX = 512 << 10;
+    /** Claimed times may scatter ids, and the server remembers only so many of those for a retry. */
+    private static final int TIMED_EVENTS_MAX = 32;
+    /** Refusals that may be due to one call of several, or to their sum. */
+    private static final Set<Integer> OF_THE_CONTENT = Set.of(400, 413, 415, 422);
+
+    final List<AppendCall> calls = new ArrayList<>(1);
+    final AppendCall first;
+    private int events;
+    private int bytes;
+    private boolean timed;
+
+    AppendBatch(AppendCall first) {
+        this.first = first;
+        add(first);
+    }
+
+    private void add(AppendCall call) {
+        calls.add(call);
+        events += call.events;
+        bytes += call.body.length;
+        timed |= call.kind == AppendCall.Kind.TIMED_EVENTS;
+    }
+
+    /** Adds the call if it fits. */
+    boolean takes(AppendCall call) {
+        boolean fits = first.mayJoin()
+                && call.mayJoin()
+                && !last().endsBatch
+                && call.body.length <= BYTES_MAX - bytes
+                && events + call.events
+                        <= (timed || call.kind == AppendCall.Kind.TIMED_EVENTS ? TIMED_EVENTS_MAX : EVENTS_MAX);
+        if (fits) {
+            add(call);
+        }
+        return fits;
+    }
+
+    AppendCall last() {
+        return calls.get(calls.size() - 1);
+    }
+
+    boolean isJoined() {
+        return calls.size() > 1;
+    }
+
+    /** True if any of the callers waits. */
+    boolean isAwaited() {
+        return calls.stream().anyMatch(call -> call.sent == null);
+    }
+
+    boolean mayShare() {
+        return bytes <= Lanes.PART_BYTES_MAX && events <= EVENTS_MAX && first.mayShare();
+    }
+
+    int events() {
+        return events;
+    }
+
+    byte[] body() {
+        if (!isJoined()) {
+            return first.body;
+        }
+        ByteBuffer body = ByteBuffer.allocate(bytes);
+        calls.forEach(call -> body.put(call.body));
+        return body.array();
+    }
+
+    /** True if some of the calls may succeed without the others. Then they will form two batches. */
+    boolean splitsAt(TidemarkException refusal) {
+        // No earlier try can have stored a malformed body.
+        boolean storedNothing = refusal.stored() == TidemarkException.Stored.NO
+                || refusal.type().equals("urn:tidemark:problem:bad_body");
+        if (!isJoined() || !storedNothing || !OF_THE_CONTENT.contains(refusal.status())) {
+            return false;
+        }
+        calls.get(calls.size() / 2 - 1).endsBatch = true;
+        last().endsBatch = true;
+        return true;
+    }
+
+    /** Gives each call its part of the acknowledgement. */
+    void stored(Acknowledgement acknowledgement) {
+        int from = 0;
+        for (AppendCall call : calls) {
+            call.appended = isJoined() ? acknowledgement.part(from, call.events) : acknowledgement.whole();
+            from += call.events;
+        }
+    }
+
+    void failed(RuntimeException failure) {
+        calls.forEach(call -> call.failure = failure);
+    }
+}

@@ -1,0 +1,123 @@
+package dev.tidemark.client;
+
+import dev.tidemark.client.wire.JsonText;
+import java.io.ByteArrayOutputStream;
+import java.nio.charset.StandardCharsets;
+import java.util.List;
+import java.util.Locale;
+import java.util.Objects;
+import java.util.concurrent.CompletableFuture;
+import org.jspecify.annotations.Nullable;
+
+/** One call of a {@link Producer}, from its place in the queue to its outcome. */
+final class AppendCall {
+    /** The things that a call does in its turn. */
+    enum Kind {
+        /** Envelopes, which may be joined with those of other calls. */
+        EVENTS,
+        /** The same, and some claim a time. */
+        TIMED_EVENTS,
+        /** A body as the user has encoded it. */
+        BODY,
+        FINISH,
+        /** Reads or changes the producer's state. */
+        STATE
+    }
+
+    final Kind kind;
+    final String contentType;
+    final byte[] body;
+    /** Number of events; of a {@link Kind#BODY}, the number of lines. */
+    final int events;
+
+    final Expect expect;
+    /** For a caller that waits: true if its own thread has the turn, false once another thread has set the outcome. */
+    final CompletableFuture<Boolean> turn = new CompletableFuture<>();
+    /** Null if the caller waits. Set before the call is queued. */
+    SendBuffer.@Nullable Entry sent;
+
+    // written by the holder of the producer's turn
+    /** True if no later call may join this one. */
+    boolean endsBatch;
+
+    @Nullable
+    Appended appended;
+
+    @Nullable
+    RuntimeException failure;
+
+    @Nullable
+    Runnable warning;
+
+    AppendCall(Kind kind, String contentType, byte[] body, int events, Expect expect) {
+        this.kind = kind;
+        this.contentType = contentType;
+        this.body = body;
+        this.events = events;
+        this.expect = expect;
+    }
+
+    static AppendCall of(List<NewEvent> events, Expect expect) {
+        if (events.isEmpty()) {
+            throw new IllegalArgumentException("nothing to append");
+        }
+        Kind kind = Kind.EVENTS;
+        for (NewEvent event : events) {
+            kind = event.claimsTime() ? Kind.TIMED_EVENTS : kind;
+        }
+        return new AppendCall(kind, NewEvent.ENVELOPES, envelopes(events).toByteArray(), events.size(), expect);
+    }
+
+    static AppendCall ofFinish(List<NewEvent> last, String reason, Expect expect) {
+        ByteArrayOutputStream body = envelopes(last);
+        body.writeBytes(("{\"finish\":" + JsonText.quote(reason) + "}\n").getBytes(StandardCharsets.UTF_8));
+        return new AppendCall(Kind.FINISH, NewEvent.ENVELOPES, body.toByteArray(), last.size() + 1, expect);
+    }
+
+    static AppendCall ofBody(String contentType, byte[] body, Expect expect) {
+        int lines = 1;
+        for (int i = 0; i < Math.min(body.length, Lanes.PART_BYTES_MAX); i++) {
+            lines += body[i] == '\n' ? 1 : 0;
+        }
+        return new AppendCall(Kind.BODY, contentType, body, lines, expect);
+    }
+
+    private static ByteArrayOutputStream envelopes(List<NewEvent> events) {
+        ByteArrayOutputStream body = new ByteArrayOutputStream(1 << 10);
+        events.forEach(event -> event.writeEnvelope(body));
+        return body;
+    }
+
+    boolean mayJoin() {
+        return (kind == Kind.EVENTS || kind == Kind.TIMED_EVENTS) && expect.isAnything();
+    }
+
+    /** The user's own envelopes may be an import, which only the stream's route takes. */
+    boolean mayShare() {
+        return expect.isAnything()
+                && !(kind == Kind.BODY && contentType.toLowerCase(Locale.ROOT).contains(NewEvent.ENVELOPES));
+    }
+
+    /** Hands the outcome to the caller. Runs no code of the user on this thread, because a log handler may append too. */
+    void end() {
+        if (sent == null) {
+            turn.complete(false);
+            return;
+        }
+        if (warning != null) {
+            var unused = Nodes.aside(warning);
+        }
+        sent.end(appended, failure);
+    }
+
+    /** The outcome, on the thread of a caller that waits. */
+    Appended result() {
+        if (warning != null) {
+            warning.run();
+        }
+        if (appended == null) {
+            throw Objects.requireNonNull(failure);
+        }
+        return appended;
+    }
+}

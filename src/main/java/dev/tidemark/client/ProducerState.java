@@ -1,0 +1,237 @@
+package dev.tidemark.client;
+
+import dev.tidemark.client.TidemarkException.Stored;
+import dev.tidemark.client.wire.JsonText;
+import java.net.http.HttpRequest;
+import java.nio.charset.StandardCharsets;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.WeakHashMap;
+import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.Consumer;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/** The numbers and the doubt of a {@link Producer}, and the tries of its batches. Used in the turn of its {@link CallQueue}. */
+final class ProducerState {
+    private static final String IN_DOUBT = "an earlier append is in doubt: resend() or abandon() it first";
+
+    final GenerationWatch generation;
+    private final Writing writing;
+    private final AppendWay way;
+    private final String stream;
+    private final String id;
+    /** The beginning of each head in a shared request. */
+    private final String head;
+    /** For each thread, its last call if that shared an append and has no known outcome. Also used outside of the turn. */
+    private final Map<Thread, AppendCall> unsettled = Collections.synchronizedMap(new WeakHashMap<>(2));
+
+    Consumer<String> warn =
+            message -> System.getLogger(Producer.class.getName()).log(System.Logger.Level.WARNING, message);
+    private Map<String, String> lifetimes = Map.of();
+    private HttpRequest.Builder template;
+    private boolean warnedOfLifetime;
+    private long epoch;
+    private long seq;
+    private @Nullable AppendBatch open;
+
+    ProducerState(Writing writing, String stream, String id, long epoch, long seq) {
+        this.writing = writing;
+        this.stream = stream;
+        this.id = id;
+        this.epoch = epoch;
+        this.seq = seq;
+        way = new AppendWay(writing.nodes, writing.lanes, stream);
+        generation = new GenerationWatch(stream);
+        // A header loses the spaces around its value.
+        head = "{\"stream\":" + JsonText.quote(stream) + ",\"producer\":" + JsonText.quote(id.trim());
+        template = template(lifetimes);
+    }
+
+    private HttpRequest.Builder template(Map<String, String> query) {
+        return writing.nodes.home.request(query, "streams", stream, "events").header("Producer-Id", id);
+    }
+
+    void lifetime(String setting, String value) {
+        lifetimes = Http.with(lifetimes, setting, value);
+        template = template(lifetimes);
+    }
+
+    long seq() {
+        return seq;
+    }
+
+    // ---- appends
+
+    /** Begins the batch's first try in a shared request. Null if the batch takes its own route. */
+    Lanes.@Nullable Part offer(AppendBatch batch) {
+        if (open != null || generation.addsConditions() || !batch.mayShare() || !writing.lanes.wantParts()) {
+            return null;
+        }
+        byte[] body = batch.body();
+        String line = head + ",\"epoch\":" + epoch + ",\"seq\":" + seq + ",\"content_type\":"
+                + JsonText.quote(batch.first.contentType.trim()) + ",\"bytes\":" + body.length + "}\n";
+        return writing.lanes.add(
+                new Lanes.Part(line.getBytes(StandardCharsets.UTF_8), body, batch.events(), lifetimes));
+    }
+
+    /**
+     * Sends a new batch, and sets the outcomes of its calls.
+     *
+     * @param shared the result of {@link #offer}
+     * @return false if the calls must be sent again, in smaller batches
+     */
+    boolean store(AppendBatch batch, Lanes.@Nullable Part shared) {
+        if (open != null) {
+            TidemarkException unsent = TidemarkException.of(TidemarkException.IN_DOUBT, IN_DOUBT, false, null)
+                    .with(Stored.NO, "");
+            batch.calls.forEach(
+                    call -> call.failure = call.sent == null ? new IllegalStateException(IN_DOUBT) : unsent);
+            return true;
+        }
+        Acknowledgement acknowledgement;
+        try {
+            refuseIfOverdue(batch, shared);
+            acknowledgement = send(batch, shared);
+        } catch (TidemarkException e) {
+            if (batch.splitsAt(e)) {
+                return false;
+            }
+            open = e.stored() == Stored.UNKNOWN ? batch : null;
+            batch.failed(e);
+            return true;
+        }
+        batch.first.warning = acknowledged(batch, acknowledgement);
+        return true;
+    }
+
+    /** Without this, each batch of a full buffer would wait for an absent server anew. */
+    private void refuseIfOverdue(AppendBatch batch, Lanes.@Nullable Part shared) {
+        TidemarkException outage = writing.outage;
+        if (outage != null
+                && batch.calls.stream().allMatch(call -> call.sent != null && call.sent.isOverdue())
+                && (shared == null || shared.needsOwnRoute())) {
+            throw outage.with(
+                    shared != null && shared.mayBeStored() ? Stored.UNKNOWN : Stored.NO,
+                    "; this append waited for that one until its deadline");
+        }
+    }
+
+    private Acknowledgement send(AppendBatch batch, Lanes.@Nullable Part shared) {
+        AtomicReference<Lanes.@Nullable Part> first = new AtomicReference<>(shared);
+        try {
+            return writing.tries.append(within -> {
+                Lanes.Part part = first.getAndSet(null);
+                return part == null
+                        ? onOwnRoute(batch, within)
+                        : writing.lanes.await(part, within, left -> onOwnRoute(batch, left));
+            });
+        } catch (TidemarkException e) {
+            if (e.retryable()) {
+                writing.outage = e;
+            }
+            throw e;
+        }
+    }
+
+    private Acknowledgement onOwnRoute(AppendBatch batch, Duration within) {
+        HttpRequest.Builder request = (batch.isJoined()
+                        ? template(Http.with(lifetimes, "ids", "true"))
+                        : template.copy())
+                .header("Content-Type", batch.first.contentType)
+                .header("Producer-Epoch", Long.toString(epoch))
+                .header("Producer-Seq", Long.toString(seq))
+                .POST(HttpRequest.BodyPublishers.ofByteArray(batch.body()));
+        return generation.send(batch.first.expect, expect -> way.send(expect.on(request), within));
+    }
+
+    /** Returns the delivery of warnings; null if there are none. */
+    private @Nullable Runnable acknowledged(AppendBatch batch, Acknowledgement acknowledgement) {
+        writing.outage = null;
+        open = null;
+        seq++;
+        if (batch.first.kind == AppendCall.Kind.FINISH
+                && acknowledgement.whole().duplicate()) {
+            // If the finish is that of an earlier request, the server hasn't counted this one.
+            nextEpoch();
+        }
+        List<String> warnings = new ArrayList<>();
+        generation.acknowledged(acknowledgement.whole(), warnings::add);
+        String hint = acknowledgement.hint();
+        if (!warnedOfLifetime && !hint.isEmpty() && lifetimes.keySet().stream().anyMatch(hint::contains)) {
+            warnedOfLifetime = true;
+            warnings.add(hint);
+        }
+        batch.stored(acknowledgement);
+        Consumer<String> receiver = warn;
+        return warnings.isEmpty() ? null : () -> warnings.forEach(receiver);
+    }
+
+    private void nextEpoch() {
+        epoch++;
+        seq = 0;
+    }
+
+    // ---- doubt
+
+    /** Notes the failure that this thread gets. Each caller of one append may then settle it, as if the append were its own. */
+    TidemarkException toldToCaller(AppendCall call, TidemarkException failure) {
+        forgetCaller();
+        if (failure.stored() == Stored.UNKNOWN && !failure.type().equals(TidemarkException.RECREATED)) {
+            unsettled.put(Thread.currentThread(), call);
+        }
+        return failure;
+    }
+
+    void forgetCaller() {
+        unsettled.remove(Thread.currentThread());
+    }
+
+    boolean inDoubt() {
+        return open != null || unsettled.containsKey(Thread.currentThread());
+    }
+
+    /** The batch that this thread must settle; null if another thread has done that. */
+    private @Nullable AppendBatch doubted(@Nullable AppendCall own) {
+        if (!inDoubt()) {
+            throw new IllegalStateException("no append is in doubt");
+        }
+        return open != null && (own == null || open.calls.contains(own)) ? open : null;
+    }
+
+    /** Settles the append in doubt. The result delivers warnings, so it is called after the turn. */
+    Supplier<Appended> resend() {
+        AppendCall own = unsettled.get(Thread.currentThread());
+        AppendBatch batch = doubted(own);
+        if (batch == null) {
+            forgetCaller();
+            return Objects.requireNonNull(own)::result;
+        }
+        Acknowledgement acknowledgement;
+        try {
+            acknowledgement = send(batch, null);
+        } catch (TidemarkException e) {
+            throw e.with(Stored.UNKNOWN, "");
+        }
+        forgetCaller();
+        Runnable warning = acknowledged(batch, acknowledgement);
+        return () -> {
+            if (warning != null) {
+                warning.run();
+            }
+            return own == null ? acknowledgement.whole() : own.result();
+        };
+    }
+
+    void abandon() {
+        if (doubted(unsettled.get(Thread.currentThread())) != null) {
+            open = null;
+            nextEpoch();
+        }
+        forgetCaller();
+    }
+}

@@ -1,0 +1,234 @@
+package dev.tidemark.client;
+
+import dev.tidemark.client.TidemarkException.Stored;
+import java.time.Duration;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Set;
+import java.util.concurrent.BlockingQueue;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Future;
+import java.util.concurrent.LinkedBlockingQueue;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.locks.ReentrantLock;
+import java.util.function.BooleanSupplier;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The calls of {@link Producer#send} whose futures are open. One thread, the notifier, completes these, so that no callback holds up a
+ * request. It is no daemon, and so keeps the program alive while events are unsent. Any thread.
+ */
+final class SendBuffer {
+    /** Heap that a call takes besides its body. */
+    private static final int CALL_BYTES = 256;
+    /** Time for which the notifier waits for further calls. */
+    private static final long LINGER_NS = TimeUnit.MILLISECONDS.toNanos(100);
+    /** Time that open calls get after {@code System.exit} or a signal. */
+    private static final long EXIT_NS = TimeUnit.SECONDS.toNanos(2);
+
+    /** One call. */
+    final class Entry {
+        final CompletableFuture<Appended> future;
+        private final Producer producer;
+        private final UnseenFailures.Watch watch = unseen.watch();
+        private final long bytes;
+        private final int events;
+        private final long beganNs = time.nowNs();
+
+        private Entry(Producer producer, AppendCall call) {
+            this.producer = producer;
+            bytes = (long) call.body.length + CALL_BYTES;
+            events = call.events;
+            future = new SendFuture<>(watch, SendBuffer.this);
+        }
+
+        boolean isOverdue() {
+            return time.nowNs() - beganNs >= deadline.toNanos();
+        }
+
+        void end(@Nullable Appended appended, @Nullable RuntimeException failure) {
+            ended.add(() -> {
+                if (failure == null) {
+                    future.complete(appended);
+                } else {
+                    watch.failed(producer, failure);
+                    future.completeExceptionally(failure);
+                }
+                remove(this);
+            });
+        }
+    }
+
+    private final long bytesMax;
+    private final Duration deadline;
+    private final Time time;
+    private final UnseenFailures unseen = new UnseenFailures();
+    private final BlockingQueue<Runnable> ended = new LinkedBlockingQueue<>();
+    /** Held while a caller waits for room, so that small calls don't starve a large one. */
+    private final ReentrantLock entrance = new ReentrantLock(true);
+
+    // written under this
+    private final Set<Entry> open = new LinkedHashSet<>();
+    private long bytes;
+    private boolean closed;
+    private volatile @Nullable Thread notifier;
+
+    SendBuffer(long bytesMax, Duration deadline, Time time) {
+        this.bytesMax = bytesMax;
+        this.deadline = deadline;
+        this.time = time;
+    }
+
+    /** Takes room for a call, and waits for that until the deadline. A callback doesn't wait, because its own thread makes the room. */
+    Entry add(Producer producer, AppendCall call) {
+        Entry entry = new Entry(producer, call);
+        if (isNotifier()) {
+            return enter(entry);
+        }
+        long untilNs = System.nanoTime() + deadline.toNanos();
+        try {
+            entrance.lockInterruptibly();
+            try {
+                if (await(() -> bytes == 0 || bytes + entry.bytes <= bytesMax, untilNs - System.nanoTime())) {
+                    return enter(entry);
+                }
+            } finally {
+                entrance.unlock();
+            }
+        } catch (InterruptedException e) {
+            throw Http.interrupted(e).with(Stored.NO, "");
+        }
+        String detail =
+                "the buffer of " + bytesMax + " bytes (bufferBytes) has had no room for " + Reasons.time(deadline);
+        throw TidemarkException.of(TidemarkException.BUFFER_FULL, detail, true, null)
+                .with(Stored.NO, "");
+    }
+
+    private synchronized Entry enter(Entry entry) {
+        if (closed) {
+            throw new IllegalStateException("the client is closed");
+        }
+        if (notifier == null) {
+            Thread atExit = new Thread(this::warnOfUnsent, "tidemark-exit");
+            unlessExiting(() -> Runtime.getRuntime().addShutdownHook(atExit));
+            Thread thread = new Thread(() -> notifyWhileOpen(atExit), "tidemark-send");
+            thread.setDaemon(false);
+            thread.start();
+            notifier = thread;
+        }
+        open.add(entry);
+        bytes += entry.bytes;
+        return entry;
+    }
+
+    private synchronized void remove(Entry entry) {
+        open.remove(entry);
+        bytes -= entry.bytes;
+        notifyAll();
+    }
+
+    private synchronized boolean await(BooleanSupplier state, long withinNs) throws InterruptedException {
+        long beganNs = System.nanoTime();
+        while (!state.getAsBoolean()) {
+            long leftNs = withinNs - (System.nanoTime() - beganNs);
+            if (leftNs <= 0) {
+                return false;
+            }
+            TimeUnit.NANOSECONDS.timedWait(this, leftNs);
+        }
+        return true;
+    }
+
+    private synchronized List<Entry> openOf(@Nullable Producer producer) {
+        return open.stream()
+                .filter(entry -> producer == null || entry.producer.equals(producer))
+                .toList();
+    }
+
+    /** Waits for the calls so far of a producer, or with null of all. Then throws a failure that nobody has seen. */
+    void flush(@Nullable Producer producer) {
+        try {
+            for (Entry entry : openOf(producer)) {
+                notifyUntil(entry.future, Long.MAX_VALUE);
+                boolean unused = isNotifier() || await(() -> !open.contains(entry), Long.MAX_VALUE);
+            }
+        } catch (InterruptedException e) {
+            throw Http.interrupted(e).with(Stored.UNKNOWN, "");
+        }
+        unseen.raise(producer);
+    }
+
+    void close() {
+        synchronized (this) {
+            closed = true;
+        }
+        flush(null);
+    }
+
+    // ---- the notifier
+
+    private boolean isNotifier() {
+        return notifier == Thread.currentThread();
+    }
+
+    /** Lets a callback wait for another future, which only its own thread can complete. Does nothing on other threads. */
+    void notifyUntil(Future<?> awaited, long withinNs) {
+        long beganNs = System.nanoTime();
+        while (isNotifier() && !awaited.isDone() && System.nanoTime() - beganNs < withinNs) {
+            boolean unused = notifyNext();
+        }
+    }
+
+    private boolean notifyNext() {
+        try {
+            Runnable next = ended.poll(LINGER_NS, TimeUnit.NANOSECONDS);
+            if (next != null) {
+                next.run();
+            }
+            return next != null;
+        } catch (InterruptedException byACallback) {
+            return true;
+        }
+    }
+
+    private void notifyWhileOpen(Thread atExit) {
+        boolean goesOn = true;
+        while (goesOn) {
+            goesOn = notifyNext() || !retires();
+        }
+        unlessExiting(() -> Runtime.getRuntime().removeShutdownHook(atExit));
+        unseen.warnOnce(
+                message -> System.getLogger(Producer.class.getName()).log(System.Logger.Level.WARNING, message));
+    }
+
+    private synchronized boolean retires() {
+        notifier = open.isEmpty() ? null : notifier;
+        return notifier == null;
+    }
+
+    private static void unlessExiting(Runnable change) {
+        try {
+            change.run();
+        } catch (IllegalStateException exiting) {
+            // The hooks run already.
+        }
+    }
+
+    /** Writes to standard error, because loggers shut down at the same time. */
+    private void warnOfUnsent() {
+        try {
+            boolean unused = await(open::isEmpty, EXIT_NS);
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+        }
+        List<Entry> unsent =
+                openOf(null).stream().filter(entry -> !entry.future.isDone()).toList();
+        if (!unsent.isEmpty()) {
+            System.err.println("tidemark: the program ends with "
+                    + unsent.stream().mapToLong(entry -> entry.events).sum()
+                    + " unacknowledged events, the first for stream '" + unsent.get(0).producer.stream()
+                    + "'; call close() first");
+        }
+        unseen.warnOnce(message -> System.err.println("tidemark: " + message));
+    }
+}

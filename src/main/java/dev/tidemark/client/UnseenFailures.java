@@ -1,0 +1,122 @@
+package dev.tidemark.client;
+
+import dev.tidemark.client.TidemarkException.Stored;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.function.Consumer;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/** The failures of {@link Producer#send} that the program hasn't seen, until a flush raises them. Any thread. */
+final class UnseenFailures {
+    /** Further failures of a producer are only counted. */
+    private static final int KEPT_MAX = 16;
+    /** The failures of further producers are counted together, for the client's flush. */
+    private static final int PRODUCERS_MAX = 10_000;
+
+    private record Failure(String stream, RuntimeException why) {
+        boolean mayBeStored() {
+            return !(why instanceof TidemarkException known && known.stored() == Stored.NO);
+        }
+    }
+
+    /** The failures of one producer. */
+    private static final class Tally {
+        final Object key;
+        /** Never empty. */
+        final List<Failure> kept = new ArrayList<>(1);
+
+        long count;
+        long mayBeStored;
+
+        Tally(Object key) {
+            this.key = key;
+        }
+
+        void add(Failure failure, int times) {
+            count += times;
+            mayBeStored += failure.mayBeStored() ? times : 0;
+        }
+    }
+
+    /** Watches one call. */
+    final class Watch {
+        private boolean isSeen;
+        private @Nullable Tally tally;
+        private @Nullable Failure failure;
+
+        void failed(Producer producer, RuntimeException why) {
+            synchronized (UnseenFailures.this) {
+                if (!isSeen) {
+                    boolean hasPlace = tallies.size() < PRODUCERS_MAX || tallies.containsKey(producer);
+                    failure = new Failure(producer.stream(), why);
+                    tally = tallies.computeIfAbsent(hasPlace ? producer : UnseenFailures.this, Tally::new);
+                    tally.add(failure, 1);
+                    if (tally.kept.size() < KEPT_MAX) {
+                        tally.kept.add(failure);
+                    }
+                }
+            }
+        }
+
+        /** Notes that the program has got the failure, or will get it. */
+        void seen() {
+            synchronized (UnseenFailures.this) {
+                if (!isSeen && tally != null && failure != null) {
+                    tally.add(failure, -1);
+                    if (tally.count == 0) {
+                        tallies.remove(tally.key, tally);
+                    } else if (tally.kept.size() > 1) {
+                        tally.kept.remove(failure);
+                    }
+                }
+                isSeen = true;
+            }
+        }
+    }
+
+    // guarded by this
+    private final Map<Object, Tally> tallies = new LinkedHashMap<>();
+    private boolean warned;
+
+    Watch watch() {
+        return new Watch();
+    }
+
+    /** Throws and forgets the failures of a producer, or with null of all. */
+    synchronized void raise(@Nullable Producer producer) {
+        List<Tally> raised = producer == null
+                ? List.copyOf(tallies.values())
+                : Stream.ofNullable(tallies.get(producer)).toList();
+        if (!raised.isEmpty()) {
+            raised.forEach(tally -> tallies.remove(tally.key));
+            throw summary(raised);
+        }
+    }
+
+    /** Warns a program that may never flush. Only once, because a log handler may send too. */
+    void warnOnce(Consumer<String> warn) {
+        String message;
+        synchronized (this) {
+            if (warned || tallies.isEmpty()) {
+                return;
+            }
+            warned = true;
+            message = String.valueOf(summary(List.copyOf(tallies.values())).getMessage());
+        }
+        warn.accept(message);
+    }
+
+    private static RuntimeException summary(List<Tally> failed) {
+        Failure first = failed.get(0).kept.get(0);
+        long others = failed.stream().mapToLong(tally -> tally.count).sum() - 1;
+        Stored stored = failed.stream().anyMatch(tally -> tally.mayBeStored > 0) ? Stored.UNKNOWN : Stored.NO;
+        return first.why instanceof TidemarkException known
+                ? known.with(
+                        stored,
+                        "; a send to '" + first.stream + "' failed" + (others == 0 ? "" : ", and " + others + " more"))
+                : first.why;
+    }
+}

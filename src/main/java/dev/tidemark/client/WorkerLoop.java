@@ -1,0 +1,443 @@
+package dev.tidemark.client;
+
+import dev.tidemark.client.wire.Backoff;
+import java.time.Duration;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.SplittableRandom;
+import java.util.concurrent.CancellationException;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.Future;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/** One consumer of a {@link Worker}. Its thread takes events and calls the handler. A second thread extends what is held meanwhile. */
+final class WorkerLoop {
+    private static final long FIRST_PAUSE_MS = 100;
+    private static final long LONGEST_PAUSE_MS = 5_000;
+    private static final Duration WAIT = Duration.ofSeconds(20);
+    /** The wait of a worker that ends when the group is done, for the events that others hold. */
+    private static final Duration SHORT_WAIT = Duration.ofMillis(500);
+    /** Longest time between two extensions. Far below the usual {@code ack_wait}, which may be lowered while the worker runs. */
+    private static final long EXTEND_MS_MAX = 1_000;
+
+    private static final long EXTEND_MS_MIN = 10;
+
+    /** At the end, the wait for a request that is still under way, and the number of such waits. */
+    private static final long LATE_MS = 250;
+
+    private static final int LATE_WAITS_MAX = 4;
+
+    /** Events that the consumer may hold although this worker has never seen them. */
+    private enum Unseen {
+        NONE,
+        OF_AN_EARLIER_RUN,
+        OF_A_LOST_RESPONSE
+    }
+
+    private record Failure(Event event, Throwable why) {}
+
+    private final Worker worker;
+    private final Group patient;
+    private final Group group;
+    private final String consumer;
+    private final Consume options;
+    private final Handler handler;
+    private final HandlerCalls calls;
+    private final Releases releases;
+    private final Thread thread;
+    private final CountDownLatch closing = new CountDownLatch(1);
+    private final CountDownLatch over = new CountDownLatch(1);
+    /** The gaps of a take that returned after the worker was closed. No other consumer hears of them. */
+    private final List<Gap> lateGaps = new CopyOnWriteArrayList<>();
+
+    // used by the worker's thread only
+    private boolean connected;
+    private boolean everConnected;
+    private Unseen unseen;
+    /** The group's settings at the start; empty until then. */
+    private Map<String, String> settings = Map.of();
+    /** A failure of the handler that the server doesn't know yet. */
+    private @Nullable Failure unreported;
+    /** The take that was waiting when the worker was closed. */
+    private @Nullable Future<?> lateTake;
+
+    private @Nullable Thread keeper;
+
+    // written by the worker's thread, read by any
+    private volatile Holding holding = new Holding(List.of());
+    private volatile CompletableFuture<Group.Taken> waiting = new CompletableFuture<>();
+
+    WorkerLoop(Worker worker, String consumer, Group group, Consume options, Handler handler) {
+        this.worker = worker;
+        patient = group;
+        this.group = group.tryingOnce();
+        this.options = options;
+        this.handler = handler;
+        this.consumer = consumer;
+        unseen = options.consumer == null ? Unseen.NONE : Unseen.OF_AN_EARLIER_RUN;
+        calls = new HandlerCalls(handler, options.timeout);
+        releases = new Releases(this.group, consumer);
+        thread = daemon(this::run, "tidemark-worker " + consumer);
+    }
+
+    private static Thread daemon(Runnable work, String name) {
+        Thread made = new Thread(work, name);
+        made.setDaemon(true);
+        return made;
+    }
+
+    void start() {
+        thread.start();
+    }
+
+    // ---- any thread
+
+    /** Ends the loop after the handler's call under way. Doesn't wait. */
+    void stop() {
+        closing.countDown();
+        boolean unused = waiting.cancel(false);
+    }
+
+    /** True within a call of the handler. */
+    boolean isInside() {
+        return thread == Thread.currentThread() || calls.isInside();
+    }
+
+    boolean hasEndedOrExits() {
+        return !thread.isAlive() || HandlerCalls.exits(thread) || calls.exits();
+    }
+
+    /** Acknowledges what is done, in place of a thread that will never go on. */
+    void acknowledgeAtExit() {
+        if (thread.isAlive()) {
+            var unused = failureOf(() -> acknowledge(group, holding));
+        }
+    }
+
+    private boolean isClosed() {
+        return closing.getCount() == 0;
+    }
+
+    // ---- the worker's thread
+
+    private void run() {
+        TidemarkException failure = failureOf(this::work);
+        worker.stop();
+        over.countDown();
+        TidemarkException atTheEnd = failureOf(this::leave);
+        worker.ended(failure == null ? atTheEnd : failure);
+    }
+
+    private interface Step {
+        void run() throws Exception;
+    }
+
+    private static @Nullable TidemarkException failureOf(Step step) {
+        try {
+            step.run();
+            return null;
+        } catch (Closed usualEnd) {
+            return null;
+        } catch (TidemarkException e) {
+            return e;
+        } catch (InterruptedException e) {
+            return Http.interrupted(e);
+        } catch (Throwable e) {
+            Throwable why = e instanceof NotTried ? e.getCause() : e;
+            return TidemarkException.of(TidemarkException.SUBSCRIBER_FAILED, "the handler threw " + why, false, why);
+        }
+    }
+
+    private void work() throws Exception {
+        settings = join().settings();
+        long extendMs = extendMs(settings.getOrDefault("ack_wait", ""));
+        keeper = daemon(() -> keep(extendMs), "tidemark-extend " + consumer);
+        keeper.start();
+        worker.joined(this);
+        boolean foundNone = false;
+        while (!isClosed()) {
+            // Only a take that doesn't wait carries acknowledgements, so that their answer comes at once.
+            Duration wait = !foundNone ? Duration.ZERO : options.untilDone ? SHORT_WAIT : WAIT;
+            Group.Taken taken = persist(() -> take(wait));
+            holding = new Holding(taken.events());
+            for (Gap gap : taken.gaps()) {
+                handler.gap(gap);
+            }
+            if (taken.finished() && taken.events().isEmpty()) {
+                worker.finished();
+                return;
+            }
+            foundNone = taken.events().isEmpty() && !taken.more();
+            if (foundNone && options.untilDone && isDone(persist(group::show))) {
+                return;
+            }
+            for (Event event = holding.next(); event != null && !isClosed(); event = holding.next()) {
+                handle(event);
+            }
+        }
+    }
+
+    private static boolean isDone(GroupInfo group) {
+        return group.pending() == 0
+                && group.behind().orElse(0) == 0
+                && group.behindMs().orElse(0) == 0;
+    }
+
+    /** Creates the group if need be. Waits for a stream that doesn't exist. */
+    private GroupInfo join() throws Exception {
+        Map<String, @Nullable Object> wanted = new HashMap<>(options.settings);
+        Duration waitMax = options.waitMax;
+        long beganNs = System.nanoTime();
+        while (true) {
+            try {
+                return persist(() -> group.join(wanted));
+            } catch (TidemarkException e) {
+                if ((options.untilDone && waitMax == null)
+                        || e.status() != 404
+                        || !e.detail().startsWith("there is no stream")) {
+                    throw e;
+                }
+                if (waitMax != null && System.nanoTime() - beganNs >= waitMax.toNanos()) {
+                    throw TidemarkException.stillNoStream(group.stream(), waitMax);
+                }
+                // All that the stream will have is newer than this worker.
+                wanted.replace("after", "latest", "earliest");
+                pause(e, 10 * FIRST_PAUSE_MS);
+            }
+        }
+    }
+
+    /** A third of {@code ack_wait}, within bounds. */
+    private static long extendMs(String ackWait) {
+        long ms = ackWait.matches("\\d{1,9}ms")
+                ? Long.parseLong(ackWait.replace("ms", ""))
+                : ackWait.matches("\\d{1,9}s") ? 1_000 * Long.parseLong(ackWait.replace("s", "")) : Long.MAX_VALUE;
+        return Math.max(EXTEND_MS_MIN, Math.min(EXTEND_MS_MAX, ms / 3));
+    }
+
+    private Group.Taken take(Duration wait) {
+        if (unseen != Unseen.NONE) {
+            // Without this, an ordered group would give later events to their holder first.
+            acknowledge(group, holding);
+            releases.allHeld(unseen == Unseen.OF_AN_EARLIER_RUN);
+        }
+        unseen = Unseen.OF_A_LOST_RESPONSE;
+        try {
+            Group.Taken taken =
+                    wait.isZero() ? group.take(consumer, options.max, wait, holding.handled()) : await(wait);
+            unseen = Unseen.NONE;
+            return taken;
+        } catch (TidemarkException e) {
+            if (e.status() != 401 || wait.isZero()) {
+                throw e;
+            }
+            // Even a renewed token may expire during the wait. Only a refusal at once is final.
+            return take(Duration.ZERO);
+        }
+    }
+
+    /** Takes on another thread, so that {@link #stop} can end the wait. The server withdraws a take whose connection closes. */
+    private Group.Taken await(Duration wait) {
+        CompletableFuture<Group.Taken> answer = new CompletableFuture<>();
+        waiting = answer;
+        if (isClosed()) {
+            throw new Closed();
+        }
+        Future<?> request = Nodes.aside(() -> {
+            try {
+                Group.Taken taken = group.take(consumer, options.max, wait);
+                if (!answer.complete(taken)) {
+                    lateGaps.addAll(taken.gaps());
+                    releases.untried(taken.events().stream().map(Event::id).toList());
+                }
+            } catch (Throwable e) {
+                answer.completeExceptionally(e);
+            }
+        });
+        try {
+            return answer.get();
+        } catch (ExecutionException e) {
+            throw e.getCause() instanceof TidemarkException failure ? failure : new IllegalStateException(e.getCause());
+        } catch (CancellationException e) {
+            lateTake = request;
+            throw new Closed();
+        } catch (InterruptedException e) {
+            boolean unused = request.cancel(true);
+            throw Http.interrupted(e);
+        }
+    }
+
+    private void handle(Event event) throws Exception {
+        try {
+            calls.handle(event);
+        } catch (NotTried e) {
+            throw e;
+        } catch (Error fatal) {
+            unreported = new Failure(event, fatal);
+            throw fatal;
+        } catch (Exception why) {
+            unreported = new Failure(event, why);
+            handler.failed(event, why);
+            refuse(event, why);
+            return;
+        }
+        holding.succeeded(event);
+    }
+
+    /** In an ordered group, a release makes all held events due. So those before it are acknowledged first, and those behind it dropped. */
+    private void refuse(Event event, Exception why) throws Exception {
+        boolean dead = persist(() -> {
+            acknowledge(group, holding);
+            return releases.failed(event, why, settings, false);
+        });
+        unreported = null;
+        holding.drop(List.of(event.id()));
+        if (dead) {
+            handler.onDeadLetter(event, why);
+        }
+        var unused = persist(() -> {
+            extend(holding);
+            return holding;
+        });
+    }
+
+    /** Makes a call until it succeeds, or fails for good. */
+    private <T> T persist(Supplier<T> call) throws Exception {
+        Backoff backoff = new Backoff(FIRST_PAUSE_MS, LONGEST_PAUSE_MS, new SplittableRandom());
+        while (true) {
+            if (!connected && isClosed()) {
+                throw new Closed();
+            }
+            try {
+                T result = call.get();
+                if (!connected) {
+                    connected = true;
+                    everConnected = true;
+                    handler.connected();
+                }
+                return result;
+            } catch (TidemarkException e) {
+                if (!mayPass(e)) {
+                    throw e;
+                }
+                pause(e, Math.min(e.retryAfterMs(), LONGEST_PAUSE_MS) + backoff.nextMs());
+            }
+        }
+    }
+
+    /** An answer that can't be read is usually a wrong address. But if Tidemark was here before, the answer was cut, or is a proxy's. */
+    private boolean mayPass(TidemarkException e) {
+        return e.retryable()
+                || e.status() >= 500
+                || e.status() == 408
+                || (everConnected && e.type().equals(TidemarkException.NOT_UNDERSTOOD));
+    }
+
+    private void pause(TidemarkException why, long ms) throws Exception {
+        connected = false;
+        handler.disconnected(why, Duration.ofMillis(ms));
+        if (closing.await(ms, TimeUnit.MILLISECONDS)) {
+            throw new Closed();
+        }
+    }
+
+    /** Acknowledges what is done, for as long as the client's deadline allows, and gives back the rest. */
+    private void leave() throws Exception {
+        try {
+            acknowledge(patient, holding);
+            if (keeper != null && unseen != Unseen.OF_AN_EARLIER_RUN) {
+                keeper.join(LATE_MS * LATE_WAITS_MAX);
+                giveBack();
+            }
+        } finally {
+            if (lateTake != null) {
+                boolean unused = lateTake.cancel(true);
+            }
+        }
+        for (Gap gap : lateGaps) {
+            handler.gap(gap);
+        }
+    }
+
+    private void giveBack() throws InterruptedException {
+        boolean forget = options.consumer == null;
+        try {
+            if (unreported != null) {
+                boolean unused = releases.failed(unreported.event, unreported.why, settings, true);
+            }
+            // Leaving ends a waiting take. But one that is still on its way would join the group again.
+            for (int waits = 0;
+                    lateTake != null && !lateTake.isDone() && waits < LATE_WAITS_MAX && releases.leave(forget);
+                    waits++) {
+                awaitBriefly(lateTake);
+            }
+            if (!releases.leave(forget)) {
+                releases.untried(holding.open());
+            }
+        } catch (TidemarkException e) {
+            // The events are due after ack_wait.
+        }
+    }
+
+    private static void awaitBriefly(Future<?> request) throws InterruptedException {
+        try {
+            var unused = request.get(LATE_MS, TimeUnit.MILLISECONDS);
+        } catch (ExecutionException | TimeoutException e) {
+            // The caller looks again.
+        }
+    }
+
+    // ---- the second thread
+
+    /** Looks after the events of a take that lasts: acknowledges those that are done, and extends the others. */
+    private void keep(long everyMs) {
+        try {
+            while (!over.await(everyMs, TimeUnit.MILLISECONDS)) {
+                Holding now = holding;
+                try {
+                    if (now.next() != null) {
+                        extend(now);
+                        acknowledge(group, now);
+                    }
+                } catch (TidemarkException e) {
+                    // The next round tries again. The worker's own thread meets a failure that lasts.
+                }
+            }
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+        }
+    }
+
+    // ---- both threads
+
+    private static void acknowledge(Group in, Holding events) {
+        List<String> ids = events.handled();
+        if (!ids.isEmpty()) {
+            var unused = in.ack(ids);
+            events.acknowledged(ids);
+        }
+    }
+
+    private void extend(Holding events) {
+        List<String> ids = events.open();
+        if (!ids.isEmpty()) {
+            events.drop(group.extend(consumer, ids).ignored());
+        }
+    }
+
+    /** Leaves the work, because the worker was closed. */
+    private static final class Closed extends RuntimeException {
+        private static final long serialVersionUID = 1L;
+
+        Closed() {
+            super(null, null, false, false);
+        }
+    }
+}
