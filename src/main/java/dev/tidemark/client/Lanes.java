@@ -31,6 +31,10 @@ final class Lanes {
     static final int OWN_ROUTES_MAX = 4;
 
     private static final int LANES = 4;
+    /** Further lanes open only for a {@link #CROWD} of parts, because each request costs as much as dozens of those. */
+    private static final int EAGER_LANES = 2;
+
+    private static final int CROWD = 64;
     private static final int PARTS_MAX = 256;
     private static final int EVENTS_MAX = 5_000;
     private static final int BYTES_MAX = 512 << 10;
@@ -124,7 +128,7 @@ final class Lanes {
 
     synchronized Part add(Part part) {
         waiting.add(part);
-        if (running < LANES) {
+        if (running < (waiting.size() < CROWD ? EAGER_LANES : LANES)) {
             Nodes.SENDERS.execute(this::run);
             running++;
         }

@@ -32,6 +32,10 @@ final class ManyRoute {
     private static final CharSequence TAKES_PARTS = HttpHeaders.createOptimized("tidemark-parts");
     /** Usual size of a part in the response. */
     private static final int PART_BYTES = 180;
+    /** Time for which shared parts may stand still before the others get their response. */
+    private static final long NODE_STILL_MS = 500;
+    /** A single server has no unreachable shard. It is probably busy, and retries would add to that. */
+    private static final long SERVER_STILL_MS = 3_000;
 
     private final Backend backend;
     private final Limits limits;
@@ -97,10 +101,13 @@ final class ManyRoute {
         long beganNs = clock.monotonicNs();
         if (ManyRequest.isShared(request.contentType())) {
             EventLoop loop = VertxLoops.of(Objects.requireNonNull(Vertx.currentContext()));
-            exchange.on(backend.many().appendShared(request, loop), outcomes -> {
-                announceParts(exchange, backend);
-                answer(exchange, outcomes, ids, true, beganNs);
-            });
+            exchange.on(
+                    backend.many()
+                            .appendShared(request, loop, backend.spreading() == null ? SERVER_STILL_MS : NODE_STILL_MS),
+                    outcomes -> {
+                        announceParts(exchange, backend);
+                        answer(exchange, outcomes, ids, true, beganNs);
+                    });
             return;
         }
         exchange.onResult(backend.many().append(request), ended -> {

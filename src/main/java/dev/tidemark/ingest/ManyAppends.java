@@ -95,8 +95,9 @@ public final class ManyAppends {
      * releases the request's share of memory itself.
      *
      * @param loop the caller's
+     * @param stillMs time without an ended part after which the open ones stand still
      */
-    public Future<List<PartOutcome>> appendShared(ManyRequest request, EventLoop loop) {
+    public Future<List<PartOutcome>> appendShared(ManyRequest request, EventLoop loop, long stillMs) {
         Consumer<StreamName> mustWrite = request.mustWrite();
         BooleanSupplier abandoned = request.abandoned();
         BodyMemory.Share share = request.share();
@@ -105,7 +106,7 @@ public final class ManyAppends {
                     PartsUnderWay parts =
                             new PartsUnderWay(shared.permitted(mustWrite), store, abandoned, callers, clock, underWay);
                     parts.run().onComplete(ended -> share.release());
-                    return parts.untilStill(loop).map(shared::outcomes);
+                    return parts.untilStill(loop, stillMs).map(shared::outcomes);
                 })
                 .onFailure(refused -> share.release());
     }

@@ -25,10 +25,8 @@ final class PartsUnderWay {
     static final int UNDER_WAY_MIN = 8;
     /** Time after which no further part begins. */
     static final long BEGIN_MS_MAX = 10_000;
-    /** Time without an ended part after which the open ones stand still. */
-    static final long STILL_MS = 500;
-    /** That time is counted in looks, so that one pause of this process doesn't use it up. */
-    private static final int LOOKS = 5;
+    /** A standstill is counted in looks at this interval, so that one pause of this process isn't taken for one. */
+    private static final long LOOK_MS = 100;
 
     private final List<Part> parts;
     private final Function<Part, Future<AppendResult>> store;
@@ -76,12 +74,12 @@ final class PartsUnderWay {
      * The outcomes after {@link #run}, without waiting for parts that stand still, so that an unreachable shard doesn't hold up the others.
      * Such parts are reported as failed, and may yet be stored. Only a producer can retry that safely.
      */
-    Future<List<PartOutcome>> untilStill(EventLoop loop) {
+    Future<List<PartOutcome>> untilStill(EventLoop loop, long stillMs) {
         if (ended == parts.size() || parts.stream().anyMatch(part -> part.once() == null)) {
             return all.future();
         }
         Promise<List<PartOutcome>> early = Promise.promise();
-        lookLater(loop, early);
+        lookLater(loop, stillMs, early);
         all.future().onSuccess(whole -> {
             cancelLook.run();
             early.tryComplete(whole);
@@ -89,10 +87,10 @@ final class PartsUnderWay {
         return early.future();
     }
 
-    private void lookLater(EventLoop loop, Promise<List<PartOutcome>> early) {
-        cancelLook = loop.schedule(STILL_MS / LOOKS, () -> {
-            if (++looksSinceAnEnd < LOOKS) {
-                lookLater(loop, early);
+    private void lookLater(EventLoop loop, long stillMs, Promise<List<PartOutcome>> early) {
+        cancelLook = loop.schedule(LOOK_MS, () -> {
+            if (++looksSinceAnEnd < stillMs / LOOK_MS) {
+                lookLater(loop, stillMs, early);
                 return;
             }
             Problem slow = Problem.unavailable(

@@ -135,12 +135,12 @@ class ManyAppendsTest {
         };
         String part = "{\"stream\":\"%s\",\"producer\":\"p\",\"epoch\":0,\"seq\":3,\"bytes\":1}\n1\n";
         Future<List<PartOutcome>> all = appends.appendShared(
-                request(FramedPart.TYPE, ProducerHeaders.NONE, part.formatted("a") + part.formatted("b")), loop);
+                request(FramedPart.TYPE, ProducerHeaders.NONE, part.formatted("a") + part.formatted("b")), loop, 500);
         ends.get(1).fail(FINISHED);
         while (!all.isComplete()) {
             timers.remove().run();
         }
-        assertEquals(PartsUnderWay.STILL_MS * 1_000_000, nowNs);
+        assertEquals(500_000_000, nowNs);
         assertEquals(
                 List.of("a UNAVAILABLE unknown", "b FINISHED no"),
                 all.result().stream().map(ManyAppendsTest::failure).toList());

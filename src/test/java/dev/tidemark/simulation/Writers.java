@@ -340,7 +340,7 @@ final class Writers {
         site.send(
                         what,
                         backend -> shared
-                                ? backend.many().appendShared(request, VertxLoops.of(Vertx.currentContext()))
+                                ? backend.many().appendShared(request, VertxLoops.of(Vertx.currentContext()), 500)
                                 : backend.many().append(request))
                 .onComplete(done -> parts.forEach(part -> part.events.forEach(event -> event.attemptsUnderWay--)))
                 .onSuccess(outcomes -> {
