@@ -29,6 +29,23 @@ const commands = {
     await Promise.all(calls);
   },
 
+  async calls({ calls, callers, deadline_ms: deadlineMs = 60_000, buffer_bytes: maxQueuedBytes }, server) {
+    const outcomes = [];
+    for (const [stream, text] of calls) {
+      const call = () => client.append(stream, [text], { ...server, deadlineMs, maxQueuedBytes })
+        .then(({ last }) => ({ id: last }), ({ status, stored, message }) => ({ status, stored, message }));
+      outcomes.push(outcomes[outcomes.length - callers]?.then(call) ?? call());
+    }
+    const ended = await Promise.all(outcomes);
+    // Calls without waiting are made in one turn, so all that were taken were open together.
+    return { outcomes: ended, most_open: callers || ended.filter(({ stored }) => stored !== 'no').length };
+  },
+
+  async configure({ stream, changes }, server) {
+    await client.configure(stream, changes, server);
+    return { settings: await client.settings(stream, server) };
+  },
+
   async finish({ stream }, server) {
     await client.finish(stream, 'done', server);
   },

@@ -7,6 +7,7 @@ import json
 import sys
 import threading
 import time
+from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
 import tidemark
@@ -54,6 +55,36 @@ async def append(client, command, events):
     await asyncio.gather(*map(result, calls))
 
 
+def outcome(future):
+    error = future.exception()
+    if error is None:
+        return {"id": future.result().last}
+    return {"status": getattr(error, "status", None), "stored": getattr(error, "stored", None), "message": repr(error)}
+
+
+async def calls_as_tasks(client, calls, callers):
+    turns = [asyncio.Lock() for _ in range(callers or len(calls))]
+
+    async def call(n, stream, text):
+        async with turns[n % len(turns)]:
+            return await client.append(stream, [text])
+
+    tasks = [asyncio.create_task(call(n, *one)) for n, one in enumerate(calls)]
+    await asyncio.wait(tasks)
+    return {"outcomes": list(map(outcome, tasks))}
+
+
+def calls_as_futures(client, calls, callers):
+    threads = [ThreadPoolExecutor(1) for _ in range(callers)]
+    futures, most_open = [], 0
+    for n, (stream, text) in enumerate(calls):
+        futures.append(
+            threads[n % callers].submit(client.append, stream, [text]) if callers else client.send(stream, [text])
+        )
+        most_open = max(most_open, sum(not future.done() for future in futures[-100:]))
+    return {"outcomes": list(map(outcome, futures)), "most_open": most_open}
+
+
 async def perform(client, command):
     stream, gate, stop = command.get("stream"), command.get("gate"), threading.Event()
 
@@ -71,6 +102,12 @@ async def perform(client, command):
                 say(waiting=True)
                 await asyncio.to_thread(wait_at, gate)
             await append(client, command, command["events"][gate_at:])
+        case "calls":
+            make = calls_as_tasks if isinstance(client, tidemark.AsyncClient) else calls_as_futures
+            return await result(make(client, command["calls"], command["callers"]))
+        case "configure":
+            await result(client.configure(stream, **command["changes"]))
+            return {"settings": await result(client.settings(stream))}
         case "finish" | "delete" as op:
             await result(getattr(client, op)(stream))
         case "tail":
@@ -93,7 +130,10 @@ async def perform(client, command):
 async def run(command):
     is_async = sys.argv[1:] == ["async"]
     kind = tidemark.AsyncClient if is_async else tidemark.Client
-    client = kind(command["url"], token=Path(command["token_file"]).read_text)
+    options = {"retry_for": command.get("deadline_ms", 60_000) / 1000}
+    if "buffer_bytes" in command:
+        options["buffer_bytes"] = command["buffer_bytes"]
+    client = kind(command["url"], token=Path(command["token_file"]).read_text, **options)
     try:
         say(done=True, **await perform(client, command))
     except tidemark.StreamReplaced as error:

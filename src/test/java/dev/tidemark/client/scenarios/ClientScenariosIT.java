@@ -1,6 +1,5 @@
 package dev.tidemark.client.scenarios;
 
-import static org.junit.jupiter.api.Assertions.assertAll;
 import static org.junit.jupiter.api.Assertions.assertDoesNotThrow;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -20,7 +19,6 @@ import java.util.Collections;
 import java.util.List;
 import java.util.Random;
 import java.util.UUID;
-import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CyclicBarrier;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
@@ -28,12 +26,10 @@ import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import org.awaitility.core.ConditionFactory;
 import org.junit.jupiter.api.AfterAll;
-import org.junit.jupiter.api.Assumptions;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.function.ThrowingConsumer;
 import org.junit.jupiter.api.io.TempDir;
-import org.opentest4j.TestAbortedException;
 
 /** The scenarios that every client must pass. All clients run side by side; {@code -Dtidemark.clients=java,python} picks some. */
 class ClientScenariosIT {
@@ -49,19 +45,9 @@ class ClientScenariosIT {
 
     @BeforeAll
     static void start() throws Exception {
-        server = new GuardedServer(folder);
+        server = new GuardedServer(folder, null);
         Path token = Files.writeString(newPath(), server.lastingToken);
-        String picked = System.getProperty("tidemark.clients");
-        for (var driver : Driver.all().entrySet()) {
-            try {
-                if (picked == null || List.of(picked.split(",")).contains(driver.getKey())) {
-                    DRIVERS.add(new Driver(driver.getKey(), driver.getValue().get(), server::url, token));
-                }
-            } catch (TestAbortedException missing) {
-                // The end of the build names the missing program. The other clients still run.
-            }
-        }
-        Assumptions.assumeFalse(DRIVERS.isEmpty());
+        DRIVERS.addAll(Driver.start(server::url, token));
         each("ready", (client, stream) -> client.run("append", stream, "events", numbers(0, 1)));
     }
 
@@ -306,18 +292,8 @@ class ClientScenariosIT {
         });
     }
 
-    private interface Scenario {
-        void run(Driver client, String stream) throws Throwable;
-    }
-
-    /** Runs a scenario for all clients at once, each with its own stream. */
-    private static void each(String stream, Scenario scenario) {
-        List<CompletableFuture<Void>> runs = DRIVERS.stream()
-                .map(client -> CompletableFuture.runAsync(
-                        () -> assertDoesNotThrow(() -> scenario.run(client, client.name + "/" + stream), client.name),
-                        task -> new Thread(task, client.name).start()))
-                .toList();
-        assertAll(runs.stream().map(run -> run::join));
+    private static void each(String stream, Driver.Scenario scenario) {
+        Driver.each(DRIVERS, stream, scenario);
     }
 
     private static ConditionFactory await() {

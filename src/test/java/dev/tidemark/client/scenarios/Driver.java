@@ -1,5 +1,6 @@
 package dev.tidemark.client.scenarios;
 
+import static org.junit.jupiter.api.Assertions.assertAll;
 import static org.junit.jupiter.api.Assertions.assertDoesNotThrow;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -10,13 +11,17 @@ import io.vertx.core.json.JsonObject;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.CompletableFuture;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Assumptions;
+import org.opentest4j.TestAbortedException;
 
 /**
  * A program that calls one client's public API, and knows no scenario. It reads one JSON command a line, prints events and gaps as JSON
@@ -29,11 +34,16 @@ import java.util.stream.Stream;
  * read     after
  * follow   after, gate, brief                                      brief: prints only ids
  * consume  group, max, gate, stop                                  stop: closes during the first handler
+ * calls    calls, callers, deadline_ms, buffer_bytes               see below
+ * configure changes                                                ends with the settings, read anew
  * list     prefix
  * finish, delete
  * </pre>
  *
  * A gate is a path. A handler, or the writer before event {@code gate_at}, prints its line and waits until that file exists.
+ *
+ * <p>Each of the {@code calls} is a stream and a text, and appends an array of that text. Of n callers, each makes every nth call and waits
+ * for it. With 0, one caller makes all without waiting. The last line has the {@code outcomes}, and the {@code most_open} calls at a time.
  */
 final class Driver implements AutoCloseable {
     final String name;
@@ -50,8 +60,39 @@ final class Driver implements AutoCloseable {
         program = new LineProgram(command.toArray(String[]::new));
     }
 
+    /** Starts the drivers that {@code -Dtidemark.clients} picks, by default all. */
+    static List<Driver> start(Supplier<String> serverUrl, Path tokenFile) throws IOException {
+        List<Driver> drivers = new ArrayList<>();
+        String picked = System.getProperty("tidemark.clients");
+        for (var driver : all().entrySet()) {
+            try {
+                if (picked == null || List.of(picked.split(",")).contains(driver.getKey())) {
+                    drivers.add(new Driver(driver.getKey(), driver.getValue().get(), serverUrl, tokenFile));
+                }
+            } catch (TestAbortedException missing) {
+                // The end of the build names the missing program. The other clients still run.
+            }
+        }
+        Assumptions.assumeFalse(drivers.isEmpty());
+        return drivers;
+    }
+
+    interface Scenario {
+        void run(Driver client, String stream) throws Throwable;
+    }
+
+    /** Runs a scenario for all clients at once, each with its own stream. */
+    static void each(List<Driver> drivers, String stream, Scenario scenario) {
+        List<CompletableFuture<Void>> runs = drivers.stream()
+                .map(client -> CompletableFuture.runAsync(
+                        () -> assertDoesNotThrow(() -> scenario.run(client, client.name + "/" + stream), client.name),
+                        task -> new Thread(task, client.name).start()))
+                .toList();
+        assertAll(runs.stream().map(run -> run::join));
+    }
+
     /** The command of each driver. It throws if a program is missing. */
-    static Map<String, Supplier<List<String>>> all() {
+    private static Map<String, Supplier<List<String>>> all() {
         Map<String, Supplier<List<String>>> all = new LinkedHashMap<>();
         all.put("javascript", () -> List.of(Program.NODE.path(), "src/test/js/scenario-driver.mjs"));
         all.put("python", () -> python("blocking"));

@@ -9,9 +9,11 @@ import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Supplier;
 
-/** Gives a client one address across restarts. Fault model: one chosen response is swallowed, and its connection closed. */
+/** Gives a client one address across restarts. Fault model: one chosen response, or each, is swallowed, and its connection closed. */
 final class FaultyProxy extends TcpProxy {
     private record Loss(String text, Runnable meanwhile) {}
+
+    volatile boolean losesAll;
 
     private final Supplier<String> serverUrl;
     private final AtomicReference<Loss> planned = new AtomicReference<>();
@@ -48,7 +50,7 @@ final class FaultyProxy extends TcpProxy {
             }
         });
         byte[] buffer = new byte[64 << 10];
-        for (int length; (length = server.getInputStream().read(buffer)) >= 0; ) {
+        for (int length; (length = server.getInputStream().read(buffer)) >= 0 && !losesAll; ) {
             Loss loss = planned.get();
             if (loss != null
                     && new String(buffer, 0, length, StandardCharsets.ISO_8859_1).contains(loss.text())

@@ -18,18 +18,22 @@ import java.security.Signature;
 import java.time.Instant;
 import java.util.Base64;
 import java.util.Map;
+import java.util.Optional;
 
 /** A server that demands tokens, their issuer, and an administrator's requests. */
-final class GuardedServer implements AutoCloseable {
+final class GuardedServer implements Site {
     final String lastingToken;
 
     private final Path folder;
+    private final String olderJar;
     private final KeyPair issuer;
     private volatile ServerProcess process;
     private volatile Api api;
 
-    GuardedServer(Path folder) throws IOException, GeneralSecurityException {
+    /** @param olderJar null for the present build */
+    GuardedServer(Path folder, String olderJar) throws IOException, GeneralSecurityException {
         this.folder = folder;
+        this.olderJar = olderJar;
         issuer = KeyPairGenerator.getInstance("RSA").generateKeyPair();
         Files.writeString(
                 folder.resolve("issuer.pem"),
@@ -39,28 +43,43 @@ final class GuardedServer implements AutoCloseable {
     }
 
     private void start() {
-        process = ServerProcess.start(
-                folder.resolve("data"),
-                Map.of(
-                        "TIDEMARK_AUTH_JWT_KEY",
-                        folder.resolve("issuer.pem").toString(),
-                        "TIDEMARK_AUTH_JWT_LEEWAY",
-                        "0s"));
+        Path data = folder.resolve("data");
+        Map<String, String> settings = Map.of(
+                "TIDEMARK_AUTH_JWT_KEY", folder.resolve("issuer.pem").toString(), "TIDEMARK_AUTH_JWT_LEEWAY", "0s");
+        process = olderJar == null
+                ? ServerProcess.start(data, settings)
+                : ServerProcess.launchJar(olderJar, data, settings, "serve", "--port", "0");
+        process.awaitReady();
         api = process.api();
     }
 
-    void killAndRestart() {
+    @Override
+    public void killAndRestart() {
         process.kill();
         start();
+    }
+
+    @Override
+    public Api api() {
+        return api;
     }
 
     String url() {
         return api.url();
     }
 
+    @Override
+    public Optional<String> tokenFor(String rights) throws GeneralSecurityException {
+        return Optional.of(token(rights, 86_400));
+    }
+
     String token(int lifetimeSeconds) throws GeneralSecurityException {
+        return token("admin", lifetimeSeconds);
+    }
+
+    private String token(String rights, int lifetimeSeconds) throws GeneralSecurityException {
         JsonObject claims = JsonObject.of(
-                "sub", "test", "tidemark", "admin", "exp", Instant.now().getEpochSecond() + lifetimeSeconds);
+                "sub", "test", "tidemark", rights, "exp", Instant.now().getEpochSecond() + lifetimeSeconds);
         String signed = base64("{\"alg\":\"RS256\"}".getBytes(UTF_8)) + "."
                 + base64(claims.encode().getBytes(UTF_8));
         Signature signature = Signature.getInstance("SHA256withRSA");

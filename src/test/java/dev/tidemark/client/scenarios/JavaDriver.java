@@ -1,5 +1,6 @@
 package dev.tidemark.client.scenarios;
 
+import dev.tidemark.client.Appended;
 import dev.tidemark.client.Consume;
 import dev.tidemark.client.Event;
 import dev.tidemark.client.EventReader;
@@ -30,10 +31,17 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.Base64;
 import java.util.List;
+import java.util.Locale;
+import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.stream.Stream;
 
 /** Runs the commands of a {@link Driver} with the Java client's public API. Knows no scenario, and checks nothing. */
 public final class JavaDriver {
@@ -48,7 +56,8 @@ public final class JavaDriver {
         stream = command.getString("stream");
         client = TidemarkClient.builder(command.getString("url"))
                 .token(this::token)
-                .deadline(Duration.ofSeconds(60))
+                .deadline(Duration.ofMillis(command.getLong("deadline_ms", 60_000L)))
+                .bufferBytes(command.getLong("buffer_bytes", 8L << 20))
                 .build();
     }
 
@@ -99,6 +108,11 @@ public final class JavaDriver {
         JsonObject done = JsonObject.of("done", true);
         switch (command.getString("op")) {
             case "append" -> append();
+            case "calls" -> calls(done);
+            case "configure" -> {
+                client.configure(stream, command.getJsonObject("changes").getMap());
+                done.put("settings", client.settings(stream));
+            }
             case "finish" -> client.producer(stream).finish("done");
             case "tail" -> client.tail(stream, command.getInteger("n")).events().forEach(this::print);
             case "read" -> read();
@@ -134,6 +148,44 @@ public final class JavaDriver {
             }
             producer.append(event(events.getJsonObject(i)), expect);
         }
+    }
+
+    private void calls(JsonObject done) {
+        JsonArray calls = command.getJsonArray("calls");
+        int callers = command.getInteger("callers");
+        Map<String, Producer> producers = new ConcurrentHashMap<>();
+        List<ExecutorService> threads = Stream.generate(Executors::newSingleThreadExecutor)
+                .limit(callers)
+                .toList();
+        List<CompletableFuture<JsonObject>> outcomes = new ArrayList<>();
+        long mostOpen = 0;
+        for (int n = 0; n < calls.size(); n++) {
+            Producer producer = producers.computeIfAbsent(calls.getJsonArray(n).getString(0), client::producer);
+            NewEvent event = NewEvent.json(
+                    JsonArray.of(calls.getJsonArray(n).getString(1)).encode());
+            CompletableFuture<Appended> call = callers == 0
+                    ? producer.send(event)
+                    : CompletableFuture.supplyAsync(() -> producer.append(event), threads.get(n % callers));
+            outcomes.add(call.thenApply(appended -> JsonObject.of("id", appended.last()))
+                    .exceptionally(JavaDriver::outcome));
+            mostOpen = Math.max(
+                    mostOpen, outcomes.stream().filter(one -> !one.isDone()).count());
+        }
+        threads.forEach(ExecutorService::shutdown);
+        client.close();
+        done.put("most_open", mostOpen)
+                .put("outcomes", outcomes.stream().map(CompletableFuture::join).toList());
+    }
+
+    private static JsonObject outcome(Throwable failure) {
+        TidemarkException why = (TidemarkException) failure.getCause();
+        return JsonObject.of(
+                "status",
+                why.status(),
+                "stored",
+                why.stored().name().toLowerCase(Locale.ROOT),
+                "message",
+                why.getMessage());
     }
 
     private static NewEvent event(JsonObject payload) {
