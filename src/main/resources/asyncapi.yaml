@@ -92,6 +92,40 @@ channels:
       error: {$ref: '#/components/messages/error'}
       pause: {$ref: '#/components/messages/pause'}
       resume: {$ref: '#/components/messages/resume'}
+  many:
+    address: /v1/subscribe
+    title: Up to 1,000 streams
+    description: |
+      A WebSocket with the same subprotocols and close codes. `finished`, or an `error` with `stream`, ends only that subscription. An `error`
+      without `stream` is about a wrong message, or comes before the socket closes. A stream gets `waiting` once, and a `heartbeat` only if
+      `live` has changed or a filter has moved its cursor. A stream that is created anew may get a second `hello`, and then a `reset` gap.
+    bindings:
+      ws:
+        method: GET
+        query:
+          type: object
+          additionalProperties: false
+          properties:
+            heartbeat: {type: integer, minimum: 1, maximum: 60, default: 15}
+    messages:
+      hello: {$ref: '#/components/messages/hello'}
+      events: {$ref: '#/components/messages/events'}
+      caught_up: {$ref: '#/components/messages/caught_up'}
+      fell_behind: {$ref: '#/components/messages/fell_behind'}
+      gap: {$ref: '#/components/messages/gap'}
+      sealed: {$ref: '#/components/messages/sealed'}
+      heartbeat: {$ref: '#/components/messages/heartbeat'}
+      connection_heartbeat: {$ref: '#/components/messages/connection_heartbeat'}
+      waiting: {$ref: '#/components/messages/waiting'}
+      finished: {$ref: '#/components/messages/finished'}
+      error: {$ref: '#/components/messages/error'}
+      unsubscribed: {$ref: '#/components/messages/unsubscribed'}
+      token_accepted: {$ref: '#/components/messages/token_accepted'}
+      subscribe: {$ref: '#/components/messages/subscribe'}
+      unsubscribe: {$ref: '#/components/messages/unsubscribe'}
+      pause: {$ref: '#/components/messages/pause'}
+      resume: {$ref: '#/components/messages/resume'}
+      token: {$ref: '#/components/messages/token'}
   consume:
     address: /v1/streams/{stream}/groups/{group}/subscribe
     title: One consumer of a group
@@ -153,6 +187,34 @@ operations:
     messages:
       - $ref: '#/channels/subscribe/messages/pause'
       - $ref: '#/channels/subscribe/messages/resume'
+  follow_many:
+    action: send
+    channel: {$ref: '#/channels/many'}
+    summary: The server delivers the streams.
+    messages:
+      - $ref: '#/channels/many/messages/hello'
+      - $ref: '#/channels/many/messages/events'
+      - $ref: '#/channels/many/messages/caught_up'
+      - $ref: '#/channels/many/messages/fell_behind'
+      - $ref: '#/channels/many/messages/gap'
+      - $ref: '#/channels/many/messages/sealed'
+      - $ref: '#/channels/many/messages/heartbeat'
+      - $ref: '#/channels/many/messages/connection_heartbeat'
+      - $ref: '#/channels/many/messages/waiting'
+      - $ref: '#/channels/many/messages/finished'
+      - $ref: '#/channels/many/messages/error'
+      - $ref: '#/channels/many/messages/unsubscribed'
+      - $ref: '#/channels/many/messages/token_accepted'
+  control_many:
+    action: receive
+    channel: {$ref: '#/channels/many'}
+    summary: The client changes its subscriptions. A message has at most 64 KiB.
+    messages:
+      - $ref: '#/channels/many/messages/subscribe'
+      - $ref: '#/channels/many/messages/unsubscribe'
+      - $ref: '#/channels/many/messages/pause'
+      - $ref: '#/channels/many/messages/resume'
+      - $ref: '#/channels/many/messages/token'
   give:
     action: send
     channel: {$ref: '#/channels/consume'}
@@ -229,6 +291,7 @@ components:
         additionalProperties: false
         properties:
           type: {const: events}
+          stream: {$ref: '#/components/schemas/SharedStream'}
           events:
             type: array
             minItems: 1
@@ -247,6 +310,7 @@ components:
         additionalProperties: false
         properties:
           type: {const: gap}
+          stream: {$ref: '#/components/schemas/SharedStream'}
           from: {$ref: '#/components/schemas/EventIdOrNull'}
           to: {$ref: '#/components/schemas/EventIdOrNull'}
           reason: {type: string, enum: [expired, lost, skipped, damaged, reset]}
@@ -267,6 +331,7 @@ components:
         additionalProperties: false
         properties:
           type: {const: sealed}
+          stream: {$ref: '#/components/schemas/SharedStream'}
           through: {$ref: '#/components/schemas/EventIdOrNull'}
     heartbeat:
       summary: Nothing has come for a while, and the connection stands.
@@ -276,6 +341,7 @@ components:
         additionalProperties: false
         properties:
           type: {const: heartbeat}
+          stream: {$ref: '#/components/schemas/SharedStream'}
           cursor: {$ref: '#/components/schemas/Cursor'}
           seam: {$ref: '#/components/schemas/Seam'}
           live:
@@ -289,6 +355,7 @@ components:
         required: [type, problem, title, status, detail, retryable]
         properties:
           type: {const: error}
+          stream: {$ref: '#/components/schemas/SharedStream'}
           problem: {type: string}
           title: {type: string}
           status: {type: integer}
@@ -305,6 +372,7 @@ components:
         additionalProperties: false
         properties:
           type: {const: waiting}
+          stream: {$ref: '#/components/schemas/SharedStream'}
     finished:
       summary: |
         The client has all that the stream will ever have. The connection closes afterwards. If the client has begun with the cursor of the
@@ -315,6 +383,7 @@ components:
         additionalProperties: false
         properties:
           type: {const: finished}
+          stream: {$ref: '#/components/schemas/SharedStream'}
           cursor: {$ref: '#/components/schemas/Cursor'}
           reason: {type: string}
     consumer_finished:
@@ -332,6 +401,7 @@ components:
         required: [type]
         properties:
           type: {const: pause}
+          stream: {$ref: '#/components/schemas/SharedStream'}
     resume:
       summary: Go on.
       payload:
@@ -339,6 +409,66 @@ components:
         required: [type]
         properties:
           type: {const: resume}
+          stream: {$ref: '#/components/schemas/SharedStream'}
+    subscribe:
+      summary: Follow a stream. The fields mean the same as the parameters for one stream.
+      payload:
+        type: object
+        required: [type, stream]
+        additionalProperties: false
+        properties:
+          type: {const: subscribe}
+          stream: {type: string}
+          after: {type: string}
+          tail: {type: integer, minimum: 0, maximum: 10000}
+          wait: {type: boolean}
+          filter: {type: string, minLength: 1, maxLength: 1024}
+          view: {type: string, enum: [live, sealed]}
+          slow: {type: string, enum: [archive, skip, close]}
+          on_gap: {type: string, enum: [continue, close]}
+    unsubscribe:
+      summary: End a subscription.
+      payload:
+        type: object
+        required: [type, stream]
+        additionalProperties: false
+        properties:
+          type: {const: unsubscribe}
+          stream: {type: string}
+    unsubscribed:
+      summary: The response to each `unsubscribe`. No message of that subscription follows.
+      payload:
+        type: object
+        required: [type, stream]
+        additionalProperties: false
+        properties:
+          type: {const: unsubscribed}
+          stream: {type: string}
+    token:
+      summary: Replace the connection's token. Subscriptions that the new one doesn't cover end with 404.
+      payload:
+        type: object
+        required: [type, token]
+        additionalProperties: false
+        properties:
+          type: {const: token}
+          token: {type: string}
+    token_accepted:
+      summary: The response to `token`. An invalid token closes the connection instead.
+      payload:
+        type: object
+        required: [type]
+        additionalProperties: false
+        properties:
+          type: {const: token_accepted}
+    connection_heartbeat:
+      summary: The connection stands.
+      payload:
+        type: object
+        required: [type]
+        additionalProperties: false
+        properties:
+          type: {const: heartbeat}
     consumer_hello:
       summary: Always the first message to a consumer.
       payload:
@@ -447,6 +577,7 @@ components:
           ids: {type: array, items: {$ref: '#/components/schemas/EventId'}}
 
   schemas:
+    SharedStream: {type: string, description: Only on `/v1/subscribe`. The stream that the message is about.}
     EventId: {type: string, pattern: '^(EVT[0-9A-Za-z]{11}|[0-9]{1,20}-[0-9]{1,20})$'}
     EventIdOrNull: {type: [string, 'null'], pattern: '^(EVT[0-9A-Za-z]{11}|[0-9]{1,20}-[0-9]{1,20})$'}
     Cursor: {type: string, pattern: '^[123][0-9A-Za-z]{22,}$'}
@@ -460,6 +591,7 @@ components:
       additionalProperties: false
       properties:
         type: {type: string, enum: [caught_up, fell_behind]}
+        stream: {$ref: '#/components/schemas/SharedStream'}
         cursor: {$ref: '#/components/schemas/Cursor'}
     Seam:
       type: object

@@ -617,6 +617,93 @@ paths:
               schema: {$ref: '#/components/schemas/Problem'}
         default: {$ref: '#/components/responses/Refused'}
 
+  /v1/tails:
+    get:
+      operationId: tails
+      tags: [events]
+      summary: Get the newest events of all streams with a prefix
+      description: Covers only streams that the token may read. Idle streams stay idle.
+      parameters:
+        - $ref: '#/components/parameters/prefix'
+        - {name: n, in: query, description: Number of events for each stream., schema: {type: integer, minimum: 0, maximum: 1000, default: 10}}
+        - {name: limit, in: query, description: Most streams of the page., schema: {type: integer, minimum: 1, maximum: 1000, default: 1000}}
+        - {name: after, in: query, description: The `next` of the previous page., schema: {type: string, minLength: 1}}
+        - $ref: '#/components/parameters/view'
+      responses:
+        '200':
+          description: A page, also if some entries have failed.
+          content:
+            application/json:
+              schema: {$ref: '#/components/schemas/Tails'}
+        '400': {$ref: '#/components/responses/Problem'}
+        '401': {$ref: '#/components/responses/Problem'}
+        '503': {$ref: '#/components/responses/Unavailable'}
+        default: {$ref: '#/components/responses/Refused'}
+    post:
+      operationId: tailsOf
+      tags: [events]
+      summary: Get the newest events of named streams, and count unread ones
+      description: A stream that the token may not read looks absent. The body has at most 2 MiB and 1,000 names.
+      parameters:
+        - {name: n, in: query, description: Number of events for each stream., schema: {type: integer, minimum: 0, maximum: 1000, default: 10}}
+        - {name: limit, in: query, description: Most streams of the page., schema: {type: integer, minimum: 1, maximum: 1000, default: 1000}}
+        - {name: after, in: query, description: The `next` of the previous page., schema: {type: string, minLength: 1}}
+        - $ref: '#/components/parameters/view'
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema: {$ref: '#/components/schemas/TailsRequest'}
+      responses:
+        '200':
+          description: A page, also if some entries have failed.
+          content:
+            application/json:
+              schema: {$ref: '#/components/schemas/Tails'}
+        '400': {$ref: '#/components/responses/Problem'}
+        '401': {$ref: '#/components/responses/Problem'}
+        '413': {$ref: '#/components/responses/Problem'}
+        '415': {$ref: '#/components/responses/Problem'}
+        '503': {$ref: '#/components/responses/Unavailable'}
+        default: {$ref: '#/components/responses/Refused'}
+
+  /v1/subscribe:
+    get:
+      operationId: subscribeMany
+      tags: [events]
+      summary: Follow many streams over one WebSocket
+      description: The messages are described in `/asyncapi.yaml`.
+      responses:
+        '101':
+          description: The connection is a WebSocket now.
+        '400': {$ref: '#/components/responses/Problem'}
+        '426': {$ref: '#/components/responses/Problem'}
+        '503': {$ref: '#/components/responses/Unavailable'}
+        default: {$ref: '#/components/responses/Refused'}
+    post:
+      operationId: followMany
+      tags: [events]
+      summary: Follow many streams in one response
+      parameters:
+        - {name: heartbeat, in: query, description: Seconds between heartbeats., schema: {type: integer, minimum: 1, maximum: 60, default: 15}}
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema: {$ref: '#/components/schemas/SubscribeRequest'}
+      responses:
+        '200':
+          description: The WebSocket's messages as Server-Sent Events without `id`. The response ends with its last subscription.
+          content:
+            text/event-stream:
+              schema: {type: string}
+        '400': {$ref: '#/components/responses/Problem'}
+        '401': {$ref: '#/components/responses/Problem'}
+        '413': {$ref: '#/components/responses/Problem'}
+        '415': {$ref: '#/components/responses/Problem'}
+        '503': {$ref: '#/components/responses/Unavailable'}
+        default: {$ref: '#/components/responses/Refused'}
+
   /v1/streams/{stream}/counts:
     parameters:
       - $ref: '#/components/parameters/stream'
@@ -1812,6 +1899,68 @@ components:
               sealed: {$ref: '#/components/schemas/EventIdOrNull', description: The frontiers of all members have passed this.}
               expired: {$ref: '#/components/schemas/EventIdOrNull', description: Retention has removed its events up to here.}
               unsure_through: {$ref: '#/components/schemas/EventIdOrNull', description: Events up to here may be missing among its keys.}
+
+    TailsRequest:
+      type: object
+      additionalProperties: false
+      properties:
+        streams: {type: array, maxItems: 1000, items: {type: string}}
+        cursors:
+          description: For some streams, the cursor or event id after which events are unread, or `earliest`. These needn't be in `streams`.
+          type: object
+          additionalProperties: {type: string}
+
+    Tails:
+      description: A page ends early at 4 MiB, after 5 s, or when memory is short.
+      type: object
+      required: [streams, complete, next]
+      additionalProperties: false
+      properties:
+        streams:
+          description: Sorted by name, each once.
+          type: array
+          items: {$ref: '#/components/schemas/TailEntry'}
+        complete: {type: boolean, description: 'True if all entries are complete, no page follows, and no shard is missing.'}
+        missing_shards: {type: array, items: {type: integer, format: int64}, description: The shards whose streams the page lacks.}
+        next: {type: [string, 'null'], description: Pass this as `after`. Null on the last page.}
+
+    TailEntry:
+      description: Has either `events`, `complete` and `cursor`, or `problem`.
+      type: object
+      required: [stream]
+      additionalProperties: false
+      properties:
+        stream: {type: string}
+        events: {type: array, items: {$ref: '#/components/schemas/Event'}}
+        complete: {type: boolean, description: False if events are missing among the newest or the unread ones.}
+        finished: {$ref: '#/components/schemas/Finished'}
+        missing_members: {$ref: '#/components/schemas/MissingMembers'}
+        behind: {type: integer, format: int64, minimum: 1}
+        unread: {type: integer, minimum: 0, maximum: 1000, description: Number of events between the request's cursor and this entry's.}
+        cursor: {$ref: '#/components/schemas/Cursor'}
+        problem: {$ref: '#/components/schemas/Problem'}
+
+    SubscribeRequest:
+      type: object
+      required: [streams]
+      additionalProperties: false
+      properties:
+        streams: {type: array, minItems: 1, maxItems: 1000, items: {$ref: '#/components/schemas/StreamSubscription'}}
+
+    StreamSubscription:
+      description: The fields mean the same as the parameters of a single subscription in `/asyncapi.yaml`.
+      type: object
+      required: [stream]
+      additionalProperties: false
+      properties:
+        stream: {type: string}
+        after: {type: string}
+        tail: {type: integer, minimum: 0, maximum: 10000}
+        wait: {type: boolean}
+        filter: {type: string, minLength: 1, maxLength: 1024}
+        view: {type: string, enum: [live, sealed]}
+        slow: {type: string, enum: [archive, skip, close]}
+        on_gap: {type: string, enum: [continue, close]}
 
     Page:
       type: object

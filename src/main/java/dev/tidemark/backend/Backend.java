@@ -6,6 +6,7 @@ import dev.tidemark.group.GroupOverview;
 import dev.tidemark.group.Groups;
 import dev.tidemark.ingest.Ingest;
 import dev.tidemark.ingest.ManyAppends;
+import dev.tidemark.read.ManyReads;
 import dev.tidemark.read.Reads;
 import dev.tidemark.retention.FoldRequests;
 import dev.tidemark.spread.Spread;
@@ -24,6 +25,7 @@ public record Backend(
         Ingest ingest,
         ManyAppends many,
         Reads reads,
+        ManyReads manyReads,
         FoldRequests folds,
         Groups groups,
         GroupOverview groupOverview,

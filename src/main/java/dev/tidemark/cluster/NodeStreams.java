@@ -3,6 +3,7 @@ package dev.tidemark.cluster;
 import dev.tidemark.backend.Backend;
 import dev.tidemark.backend.ShardMap;
 import dev.tidemark.event.Event;
+import dev.tidemark.event.id.Cursor;
 import dev.tidemark.event.id.Position;
 import dev.tidemark.event.id.Problem;
 import dev.tidemark.event.id.StreamName;
@@ -15,6 +16,7 @@ import dev.tidemark.ingest.Part;
 import dev.tidemark.ingest.ReadyEvents;
 import dev.tidemark.ingest.StreamInfo;
 import dev.tidemark.read.PositionRange;
+import dev.tidemark.read.Quiet;
 import dev.tidemark.read.ReadRequest;
 import dev.tidemark.read.Reads;
 import dev.tidemark.read.Seam;
@@ -24,9 +26,11 @@ import dev.tidemark.read.SubscribeRequest;
 import dev.tidemark.read.Subscriber;
 import dev.tidemark.read.Subscription;
 import dev.tidemark.read.TailAnswer;
+import dev.tidemark.read.Unread;
 import dev.tidemark.read.Verification;
 import dev.tidemark.read.View;
 import dev.tidemark.relay.Relays;
+import dev.tidemark.remote.LinkedShards;
 import dev.tidemark.remote.RemoteReads;
 import dev.tidemark.remote.Shards;
 import dev.tidemark.retention.FoldRequests;
@@ -35,6 +39,7 @@ import io.vertx.core.Future;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
@@ -45,6 +50,7 @@ public final class NodeStreams implements Ingest, Reads, FoldRequests {
     private final int shards;
     private final Reads anywhere;
     private final Relays relays;
+    private final AtomicInteger waits = new AtomicInteger();
 
     /** @param served the shards that are here at each moment */
     public NodeStreams(Map<Integer, Backend> served, Shards shards, Relays relays) {
@@ -177,6 +183,22 @@ public final class NodeStreams implements Ingest, Reads, FoldRequests {
     @Override
     public Future<Long> length(StreamName name) {
         return anywhere.length(name);
+    }
+
+    @Override
+    public Future<Unread> unread(StreamName name, @Nullable String after, Position through, View view) {
+        return anywhere.unread(name, after, through, view);
+    }
+
+    @Override
+    public Future<Quiet> await(StreamName name, @Nullable Cursor after, long waitMs) {
+        waits.incrementAndGet();
+        return anywhere.await(name, after, waitMs).andThen(ended -> waits.decrementAndGet());
+    }
+
+    /** See {@link dev.tidemark.read.ManyReads#hasRoomToFollow}. */
+    public boolean hasRoomToFollow() {
+        return waits.get() + relays.count() < LinkedShards.POLLS_MAX;
     }
 
     @Override

@@ -281,7 +281,12 @@ public final class Intake extends ChannelDuplexHandler {
 
     /** True if a frame may be decoded. */
     public boolean admitsFrame(ByteBuf in) {
-        return admits(channel.isWritable(), steps >= STEPS_A_TURN, in);
+        return admitsFrame(false, in);
+    }
+
+    /** @param hasRoom true if a response may be written although the buffer is full */
+    public boolean admitsFrame(boolean hasRoom, ByteBuf in) {
+        return admits(hasRoom || channel.isWritable(), steps >= STEPS_A_TURN, in);
     }
 
     private boolean admits(boolean allowed, boolean turnIsOver, ByteBuf in) {

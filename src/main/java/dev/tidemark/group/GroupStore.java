@@ -1,5 +1,6 @@
 package dev.tidemark.group;
 
+import dev.tidemark.event.id.Problem;
 import dev.tidemark.event.id.StreamId;
 import dev.tidemark.event.id.StreamName;
 import io.vertx.core.Future;
@@ -12,6 +13,11 @@ public interface GroupStore {
     /** Comes before each call of a client; see {@link dev.tidemark.stream.Streams#use}. */
     default Future<?> use(StreamName stream) {
         return Future.succeededFuture();
+    }
+
+    /** See {@link dev.tidemark.stream.Streams#doubtOfOwner}. */
+    default @Nullable Problem doubtOfOwner() {
+        return null;
     }
 
     /** Null if there is no such stream. */

@@ -6,6 +6,7 @@ import dev.tidemark.event.time.TimeText;
 import dev.tidemark.http.exchange.RequestTarget;
 import dev.tidemark.read.View;
 import java.util.List;
+import java.util.Map;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
@@ -50,6 +51,22 @@ public final class Parameters {
             if (known.contains(equals < 0 ? pair : pair.substring(0, equals))) {
                 parameters.add(pair);
             }
+        }
+        return parameters;
+    }
+
+    /** The fields of a JSON object, by the same rules. Null stands for an absent one. */
+    public static Parameters ofFields(Map<?, ?> fields, List<String> allowed) {
+        StreamsBody.allow(fields, allowed);
+        Parameters parameters = new Parameters(allowed);
+        for (int i = 0; i < allowed.size(); i++) {
+            Object value = fields.get(allowed.get(i));
+            if (value instanceof Map || value instanceof List || "".equals(value)) {
+                throw Problem.badParameter(
+                        allowed.get(i),
+                        "field '" + allowed.get(i) + "' must be a number, true, false, or a string that isn't empty");
+            }
+            parameters.values[i] = value == null ? null : value.toString();
         }
         return parameters;
     }

@@ -38,8 +38,8 @@ final class Routes {
     private static final String APPEND = "append";
     private static final String TAIL = "tail";
     private static final String WITHOUT_SLASH = "leave out the '/' at the end of the path";
-    private static final Pattern WHILE_STOPPING =
-            Pattern.compile("/health/(live|ready|settled)|/metrics|" + STREAM + "(" + GROUP + ")?/subscribe");
+    private static final Pattern WHILE_STOPPING = Pattern.compile(
+            "/health/(live|ready|settled)|/metrics|/v1/subscribe|" + STREAM + "(" + GROUP + ")?/subscribe");
     /** All methods in use, in the order in which {@code Allow} lists them. */
     private static final List<HttpMethod> METHODS =
             List.of(HttpMethod.GET, HttpMethod.HEAD, HttpMethod.PUT, HttpMethod.POST, HttpMethod.DELETE);
@@ -75,6 +75,14 @@ final class Routes {
         ofStream(TAIL, Right.READ, "/tail", compressed(read::tail), HttpMethod.GET, HttpMethod.HEAD);
         ofStream("read", Right.READ, "/events", compressed(read::range), HttpMethod.GET, HttpMethod.HEAD);
         at("subscribe", STREAM + "/subscribe", follow::webSocket, HttpMethod.GET);
+        at(
+                "tails",
+                TailsRoute.PATH,
+                exchange -> new TailsRoute(exchange, backend, limits).handle(),
+                HttpMethod.GET,
+                HttpMethod.HEAD,
+                HttpMethod.POST);
+        at("subscribe_many", "/v1/subscribe", follow::many, HttpMethod.GET, HttpMethod.POST);
         ofStream("event", Right.READ, "/events/[^/]*", compressed(this::event), HttpMethod.GET, HttpMethod.HEAD);
         ofStream("counts", Right.READ, "/counts", new CountsRoute(backend)::handle, HttpMethod.GET, HttpMethod.HEAD);
         ofMember("seam", Right.READ, "/seam", streams::seam, HttpMethod.GET, HttpMethod.HEAD);

@@ -95,7 +95,7 @@ public final class DurableWrites {
     public Future<LiveStream> find(StreamName name) {
         return streams.use(name).map(found -> {
             if (found == null) {
-                throw Problem.noStream(name);
+                throw streams.absent(name);
             }
             checkOrder(found);
             return found;

@@ -189,7 +189,7 @@ public final class StreamIngest implements Ingest {
     @Override
     public Future<StreamInfo> look(StreamName name) {
         return streams.look(name)
-                .compose(stream -> stream == null ? Future.failedFuture(Problem.noStream(name)) : look(stream));
+                .compose(stream -> stream == null ? Future.failedFuture(streams.absent(name)) : look(stream));
     }
 
     private Future<StreamInfo> look(LiveStream stream) {
@@ -199,7 +199,7 @@ public final class StreamIngest implements Ingest {
     private LiveStream find(StreamName name) {
         LiveStream stream = streams.find(name);
         if (stream == null) {
-            throw Problem.noStream(name);
+            throw streams.absent(name);
         }
         return stream;
     }

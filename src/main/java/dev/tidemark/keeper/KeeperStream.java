@@ -86,6 +86,7 @@ public final class KeeperStream implements LiveStream {
     private final AtomicReference<@Nullable StartLoss> startLoss = new AtomicReference<>();
 
     private final CopyOnWriteArrayList<Runnable> followers = new CopyOnWriteArrayList<>();
+    private final CopyOnWriteArrayList<Runnable> watchers = new CopyOnWriteArrayList<>();
 
     /**
      * Earliest millisecond of this stream's ids. A deleted stream of the same name had ids ahead of the clock, which must not be given
@@ -377,6 +378,17 @@ public final class KeeperStream implements LiveStream {
     }
 
     @Override
+    public Runnable watch(Runnable onAdvance) {
+        watchers.add(onAdvance);
+        return () -> watchers.remove(onAdvance);
+    }
+
+    @Override
+    public boolean isWatchable() {
+        return mayBecomeIdle() || isIdleAndWhole();
+    }
+
+    @Override
     public boolean hasFollowers() {
         return !followers.isEmpty();
     }
@@ -527,6 +539,7 @@ public final class KeeperStream implements LiveStream {
         for (Runnable follower : followers) {
             follower.run();
         }
+        watchers.forEach(Runnable::run);
     }
 
     /** Notes a change of memory or settings. */

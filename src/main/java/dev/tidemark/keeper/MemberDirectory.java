@@ -22,21 +22,21 @@ import org.jspecify.annotations.Nullable;
  */
 public final class MemberDirectory {
     private final StreamDirectory streams;
-    private final BooleanSupplier taken;
+
     private final IdReservation ids;
     private final Clock clock;
 
     /** @param taken true if the shard may have another owner by now */
     public MemberDirectory(StreamDirectory streams, BooleanSupplier taken, IdReservation ids, Clock clock) {
         this.ids = ids;
-        this.taken = taken;
+        streams.taken = taken;
         this.streams = streams;
         this.clock = clock;
     }
 
     /** False if the records here may be outdated. */
     public boolean isOurs() {
-        return !taken.getAsBoolean();
+        return !streams.taken.getAsBoolean();
     }
 
     /** All streams of the shard. */

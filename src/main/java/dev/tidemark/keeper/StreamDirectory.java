@@ -39,6 +39,7 @@ import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.BiFunction;
+import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.Predicate;
@@ -71,6 +72,9 @@ public final class StreamDirectory implements Streams {
     final AwakeStreams awake = new AwakeStreams();
     /** Null unless the shard has young streams. Set before anybody uses this directory. */
     volatile @Nullable IdleStreams idle;
+    /** True if a cluster may have given the shard to another node. */
+    volatile BooleanSupplier taken = () -> false;
+
     /** The streams that have changed. */
     private final Queue<KeeperStream> active = new ConcurrentLinkedQueue<>();
     /** Latest time of a deleted stream's ids, if that is ahead of the clock. */
@@ -180,6 +184,13 @@ public final class StreamDirectory implements Streams {
     /** Number of streams, with those that are being created. */
     public int count() {
         return count.all();
+    }
+
+    @Override
+    public @Nullable Problem doubtOfOwner() {
+        return taken.getAsBoolean()
+                ? Problem.unavailable(Problem.Stored.NO, "the shard may have another owner by now; try again")
+                : null;
     }
 
     /** True if a name has a stream that isn't idle. */
@@ -526,7 +537,7 @@ public final class StreamDirectory implements Streams {
         return changes.run(name, () -> {
             KeeperStream stream = find(name);
             if (stream == null) {
-                return Future.failedFuture(Problem.noStream(name));
+                return Future.failedFuture(absent(name));
             }
             // The head of a spread stream goes last.
             return stream.membership() == null

@@ -1,9 +1,11 @@
 package dev.tidemark.read;
 
 import dev.tidemark.event.Event;
+import dev.tidemark.event.id.Cursor;
 import dev.tidemark.event.id.Position;
 import dev.tidemark.event.id.StreamName;
 import io.vertx.core.Future;
+import org.jspecify.annotations.Nullable;
 
 /**
  * All reads of streams. Called on any Vert.x context. Futures complete on that context and fail with a {@link dev.tidemark.event.id.Problem}
@@ -21,6 +23,26 @@ public interface Reads {
     /** A {@link #tail} that doesn't count as a use of the stream. An idle stream stays idle, unless only an opening can tell its newest events. */
     default Future<TailAnswer> peek(StreamName name, int n, View view, long bytesMax) {
         return tail(name, n, view, bytesMax);
+    }
+
+    /**
+     * Counts the events between a reader's place and a position. An idle stream stays idle, as with {@link #peek}.
+     *
+     * @param after cursor or event id as sent; null for the earliest event
+     */
+    default Future<Unread> unread(StreamName name, @Nullable String after, Position through, View view) {
+        return Unread.read(this, name, after, through, view);
+    }
+
+    /**
+     * Waits until a stream has anything after a cursor, is deleted, or is in doubt. Doesn't count as a use or as a follower. Gives {@link Quiet#NO}
+     * at once for a stream that can't become idle.
+     *
+     * @param after null for the stream's end, without a wait
+     * @param waitMs longest wait; 0 for none
+     */
+    default Future<Quiet> await(StreamName name, @Nullable Cursor after, long waitMs) {
+        return Future.succeededFuture(Quiet.NO);
     }
 
     /** Starts a merge-read. Reads nothing before {@link Scan#next}. Fails if the range is wrong or its start is gone. */

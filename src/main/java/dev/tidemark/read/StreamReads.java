@@ -3,6 +3,7 @@ package dev.tidemark.read;
 import dev.tidemark.archive.ArchiveReader;
 import dev.tidemark.event.Event;
 import dev.tidemark.event.filter.Filter;
+import dev.tidemark.event.id.Cursor;
 import dev.tidemark.event.id.Position;
 import dev.tidemark.event.id.Problem;
 import dev.tidemark.event.id.StreamName;
@@ -18,6 +19,7 @@ import dev.tidemark.read.merge.EventRead;
 import dev.tidemark.read.merge.LengthRead;
 import dev.tidemark.read.merge.MergedTail;
 import dev.tidemark.read.merge.RangeRead;
+import dev.tidemark.read.merge.ReadRange;
 import dev.tidemark.read.merge.SeamRead;
 import dev.tidemark.read.merge.StreamSource;
 import dev.tidemark.read.merge.TailRead;
@@ -222,6 +224,37 @@ public final class StreamReads implements Reads, Audits.Port {
     }
 
     @Override
+    public Future<Unread> unread(StreamName name, @Nullable String after, Position through, View view) {
+        return look(name, source -> {
+            Position from = after == null
+                    ? Position.ZERO
+                    : ReadRange.cursor("cursors", after, source.generation()).position();
+            return endsInArchive(source.stream())
+                            && !Position.max(from, through).isAfter(source.watermark())
+                    ? Unread.NONE.and(RangeRead.ofArchive(source, from), through, after == null)
+                    : Unread.read(this, name, after, through, view);
+        });
+    }
+
+    @Override
+    public Future<Quiet> await(StreamName name, @Nullable Cursor after, long waitMs) {
+        return look(
+                name,
+                source -> new QuietWait(
+                                this, source.stream(), after, ports.loops().loop())
+                        .run(waitMs));
+    }
+
+    /** True if a stream is idle or can become so, and its next event would come here. */
+    boolean mayPark(LiveStream stream) {
+        return !stream.isDeleted()
+                && stream.settings().arrivesInOrder()
+                && stream.isWatchable()
+                && ports.archives().apply(stream).isHere()
+                && ports.tails().isInCharge(stream, ports.tailTimeoutMs());
+    }
+
+    @Override
     public Future<Event> event(StreamName name, String id) {
         return with(name, source -> EventRead.read(counted(source), id(source, id)));
     }
@@ -413,7 +446,7 @@ public final class StreamReads implements Reads, Audits.Port {
 
     private StreamSource source(StreamName name, @Nullable LiveStream found) {
         if (found == null || found.isDeleted()) {
-            throw Problem.noStream(name);
+            throw ports.streams().absent(name);
         }
         return source(found);
     }

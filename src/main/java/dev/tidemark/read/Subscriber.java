@@ -7,6 +7,7 @@ import dev.tidemark.event.id.Position;
 import dev.tidemark.event.id.Problem;
 import dev.tidemark.event.id.StreamId;
 import java.util.List;
+import org.jspecify.annotations.Nullable;
 
 /** The receiving end of a subscription: a WebSocket or SSE session. Always called on the context that subscribed. */
 public interface Subscriber {
@@ -44,4 +45,17 @@ public interface Subscriber {
 
     /** True if more may be written now. When this becomes true again, the session calls {@link Subscription#drained}. */
     boolean writable();
+
+    /** Comes before a page is read from storage. Null if others go first; the session then calls {@link Subscription#drained} later. */
+    default @Nullable Turn turn() {
+        return Turn.FREE;
+    }
+
+    /** The leave to read one page. */
+    interface Turn {
+        Turn FREE = () -> true;
+
+        /** False if the page comes too late, and must be read again when the subscriber is writable. */
+        boolean end();
+    }
 }

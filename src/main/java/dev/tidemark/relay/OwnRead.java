@@ -5,6 +5,7 @@ import dev.tidemark.event.id.Position;
 import dev.tidemark.event.id.Problem;
 import dev.tidemark.read.ReadPage;
 import dev.tidemark.read.ReadProblems;
+import dev.tidemark.read.Subscriber;
 import dev.tidemark.runtime.ClientMemory;
 import dev.tidemark.runtime.Lease;
 import dev.tidemark.runtime.MemoryUse;
@@ -32,6 +33,7 @@ final class OwnRead {
 
     private boolean reading;
     private boolean closed;
+    private boolean isLate;
     private @Nullable ReadPage page;
     private @Nullable Problem problem;
     private int attempts;
@@ -62,6 +64,11 @@ final class OwnRead {
         return problem;
     }
 
+    /** See {@link Subscriber.Turn#end}. */
+    boolean isLate() {
+        return isLate;
+    }
+
     Position earliest() {
         return feed.seam().earliest();
     }
@@ -76,8 +83,12 @@ final class OwnRead {
 
     /** Asks for the page behind a cursor, unless that would be in vain for now. */
     @SuppressWarnings("ReferenceEquality") // each page of the relay makes new news
-    void request(Cursor at) {
+    void request(Cursor at, Subscriber subscriber) {
         if (!isBusy() && !resting && !(atEnd && seen == branch.relay.news())) {
+            Subscriber.Turn turn = subscriber.turn();
+            if (turn == null) {
+                return;
+            }
             reading = true;
             long bytes = relays.memory.pageBytes(relays.pace.batchBytes(), feed.members());
             relays.memory
@@ -86,7 +97,10 @@ final class OwnRead {
                         gate.enter(branch.loop, () -> read().onComplete(next));
                         return next.future();
                     })
-                    .onComplete(next -> ended(next, at));
+                    .onComplete(next -> {
+                        isLate = !turn.end();
+                        ended(next, at);
+                    });
         }
     }
 

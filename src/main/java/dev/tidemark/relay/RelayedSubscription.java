@@ -201,8 +201,13 @@ final class RelayedSubscription implements Subscription {
         ReadPage page = read.take();
         if (page == null) {
             if (subscriber.writable()) {
-                read.request(at);
+                read.request(at, subscriber);
             }
+            return;
+        }
+        if (read.isLate()) {
+            endOwnRead();
+            runAgain = true;
             return;
         }
         fromEarliest &= page.cursor().equals(at);

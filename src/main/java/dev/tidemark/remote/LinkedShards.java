@@ -27,6 +27,9 @@ import org.jspecify.annotations.Nullable;
 
 /** The shards as a node of a cluster reaches them: its own directly, and the others over one link to each node. Any thread. */
 public final class LinkedShards implements Shards {
+    /** Most long polls for subscriptions that share a connection. The rest of a link is left to appends. */
+    public static final int POLLS_MAX = OutgoingLink.CALLS_MAX / 2;
+
     private static final @Nullable Object[] NO_ARGUMENTS = {};
     /** Time in which a shard that has left may still answer a call that can't be repeated. */
     private static final long LEFT_MS = 1_000;

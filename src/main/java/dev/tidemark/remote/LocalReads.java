@@ -10,6 +10,7 @@ import dev.tidemark.event.id.Problem;
 import dev.tidemark.event.id.StreamId;
 import dev.tidemark.event.id.StreamName;
 import dev.tidemark.read.PositionRange;
+import dev.tidemark.read.Quiet;
 import dev.tidemark.read.ReadPage;
 import dev.tidemark.read.ReadRequest;
 import dev.tidemark.read.Reads;
@@ -19,6 +20,7 @@ import dev.tidemark.read.StreamReads;
 import dev.tidemark.read.StreamState;
 import dev.tidemark.read.SubscribeRequest;
 import dev.tidemark.read.TailAnswer;
+import dev.tidemark.read.Unread;
 import dev.tidemark.read.View;
 import dev.tidemark.runtime.EventLoop;
 import dev.tidemark.stream.LiveStream;
@@ -30,6 +32,7 @@ import java.util.List;
 import java.util.function.Function;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
 /** The reads of a shard that is on this node. Any event loop. */
 public final class LocalReads implements ShardReads {
@@ -175,7 +178,7 @@ public final class LocalReads implements ShardReads {
     public Future<Extent> extent(StreamName name, ReadRequest request) {
         LiveStream stream = streams.find(name);
         if (stream == null) {
-            return Future.failedFuture(Problem.noStream(name));
+            return Future.failedFuture(streams.absent(name));
         }
         return whole(
                 name,
@@ -203,7 +206,9 @@ public final class LocalReads implements ShardReads {
 
     @Override
     public Future<List<String>> names(List<String> prefixes, String after, int limit) {
-        return Future.succeededFuture(streams.names(prefixes, after, limit));
+        List<String> names = streams.names(prefixes, after, limit);
+        Problem doubt = names.isEmpty() ? streams.doubtOfOwner() : null;
+        return doubt == null ? Future.succeededFuture(names) : Future.failedFuture(doubt);
     }
 
     @Override
@@ -214,6 +219,16 @@ public final class LocalReads implements ShardReads {
     @Override
     public Future<Long> expiresInMs(StreamName name) {
         return streams.expiresInMs(name);
+    }
+
+    @Override
+    public Future<Unread> unread(StreamName name, @Nullable String after, Position through, View view) {
+        return whole(name, () -> reads.unread(name, after, through, view));
+    }
+
+    @Override
+    public Future<Quiet> await(StreamName name, @Nullable Cursor after, long waitMs) {
+        return reads.await(name, after, waitMs);
     }
 
     @Override

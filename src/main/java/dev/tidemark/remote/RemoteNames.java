@@ -3,14 +3,21 @@ package dev.tidemark.remote;
 import dev.tidemark.event.id.Problem;
 import dev.tidemark.event.id.StreamName;
 import dev.tidemark.event.settings.Units;
+import dev.tidemark.read.ManyReads;
 import dev.tidemark.read.StreamNames;
+import dev.tidemark.runtime.EventLoop;
 import io.vertx.core.Future;
+import io.vertx.core.Promise;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Function;
 import java.util.stream.IntStream;
 
 /** The names of the streams in all shards. Any event loop. */
 public final class RemoteNames implements StreamNames {
+    /** Time after which a shard counts as missing. Enough for a hand-over. */
+    private static final long LIST_MS = 3_000;
+
     private final Shards shards;
 
     public RemoteNames(Shards shards) {
@@ -33,6 +40,31 @@ public final class RemoteNames implements StreamNames {
                         .sorted()
                         .limit(limit)
                         .toList());
+    }
+
+    /** See {@link ManyReads.Names}. */
+    public Future<ManyReads.Listed> listReachable(List<String> prefixes, String after, int limit, EventLoop loop) {
+        List<Future<List<String>>> pages = IntStream.range(0, shards.count())
+                .mapToObj(shard -> shards.at(shard, ShardReads.class).names(prefixes, after, limit))
+                .toList();
+        Promise<Void> over = Promise.promise();
+        Runnable cancel = loop.schedule(LIST_MS, over::tryComplete);
+        Future.join(pages).onComplete(all -> {
+            cancel.run();
+            over.tryComplete();
+        });
+        return over.future().map(ended -> {
+            List<String> names = new ArrayList<>();
+            List<Integer> missing = new ArrayList<>();
+            for (int shard = 0; shard < pages.size(); shard++) {
+                if (pages.get(shard).succeeded()) {
+                    names.addAll(pages.get(shard).result());
+                } else {
+                    missing.add(shard);
+                }
+            }
+            return new ManyReads.Listed(names.stream().sorted().limit(limit).toList(), missing);
+        });
     }
 
     @Override

@@ -1,10 +1,12 @@
 package dev.tidemark.remote;
 
 import dev.tidemark.event.Event;
+import dev.tidemark.event.id.Cursor;
 import dev.tidemark.event.id.Position;
 import dev.tidemark.event.id.Problem;
 import dev.tidemark.event.id.StreamName;
 import dev.tidemark.read.PositionRange;
+import dev.tidemark.read.Quiet;
 import dev.tidemark.read.ReadRequest;
 import dev.tidemark.read.Reads;
 import dev.tidemark.read.Seam;
@@ -14,9 +16,12 @@ import dev.tidemark.read.SubscribeRequest;
 import dev.tidemark.read.Subscriber;
 import dev.tidemark.read.Subscription;
 import dev.tidemark.read.TailAnswer;
+import dev.tidemark.read.Unread;
 import dev.tidemark.read.Verification;
 import dev.tidemark.read.View;
 import io.vertx.core.Future;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
 
 /** Reads ordinary streams wherever their shards are, also while these move. Checks, copies and subscriptions are refused. Any event loop. */
 public final class RemoteReads implements Reads {
@@ -40,10 +45,8 @@ public final class RemoteReads implements Reads {
 
     @Override
     public Future<TailAnswer> peek(StreamName name, int n, View view, long bytesMax) {
-        return of(name).peek(name, n, view, Math.min(bytesMax, TAIL_BYTES_MAX))
-                .recover(failure -> failure instanceof Problem problem && problem.kind() == Problem.Kind.NOT_IMPLEMENTED
-                        ? tail(name, n, view, bytesMax)
-                        : Future.failedFuture(failure));
+        return orOlder(
+                of(name).peek(name, n, view, Math.min(bytesMax, TAIL_BYTES_MAX)), () -> tail(name, n, view, bytesMax));
     }
 
     @Override
@@ -60,6 +63,24 @@ public final class RemoteReads implements Reads {
     @Override
     public Future<Long> length(StreamName name) {
         return of(name).length(name);
+    }
+
+    @Override
+    public Future<Unread> unread(StreamName name, @Nullable String after, Position through, View view) {
+        return orOlder(
+                of(name).unread(name, after, through, view), () -> Unread.read(this, name, after, through, view));
+    }
+
+    @Override
+    public Future<Quiet> await(StreamName name, @Nullable Cursor after, long waitMs) {
+        return orOlder(of(name).await(name, after, waitMs), () -> Future.succeededFuture(Quiet.NO));
+    }
+
+    /** Takes another way if the owner's version lacks a call. */
+    private static <T> Future<T> orOlder(Future<T> call, Supplier<Future<T>> instead) {
+        return call.recover(cause -> cause instanceof Problem problem && problem.kind() == Problem.Kind.NOT_IMPLEMENTED
+                ? instead.get()
+                : Future.failedFuture(cause));
     }
 
     @Override

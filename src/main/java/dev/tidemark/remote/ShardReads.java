@@ -10,6 +10,7 @@ import dev.tidemark.event.id.StreamId;
 import dev.tidemark.event.id.StreamName;
 import dev.tidemark.event.settings.Membership;
 import dev.tidemark.read.PositionRange;
+import dev.tidemark.read.Quiet;
 import dev.tidemark.read.ReadPage;
 import dev.tidemark.read.ReadRequest;
 import dev.tidemark.read.Seam;
@@ -17,6 +18,7 @@ import dev.tidemark.read.StreamAudit;
 import dev.tidemark.read.StreamState;
 import dev.tidemark.read.SubscribeRequest;
 import dev.tidemark.read.TailAnswer;
+import dev.tidemark.read.Unread;
 import dev.tidemark.read.View;
 import dev.tidemark.stream.LiveStream;
 import io.vertx.core.Future;
@@ -50,6 +52,12 @@ public interface ShardReads {
 
     /** See {@link dev.tidemark.read.Reads#peek}. Older nodes don't know this call. */
     Future<TailAnswer> peek(StreamName name, int n, View view, long bytesMax);
+
+    /** See {@link dev.tidemark.read.Reads#unread}. Older nodes don't know this call. */
+    Future<Unread> unread(StreamName name, @Nullable String after, Position through, View view);
+
+    /** See {@link dev.tidemark.read.Reads#await}. Older nodes don't know this call. */
+    Future<Quiet> await(StreamName name, @Nullable Cursor after, long waitMs);
 
     /** See {@link dev.tidemark.read.Reads#seam}. */
     Future<Seam> seam(StreamName name);

@@ -27,6 +27,8 @@ public enum MemoryUse {
     PENDING(1),
     CONSUMERS(8),
     WAITING_TAKES(4),
+    /** Subscriptions that share a connection. */
+    SUBSCRIPTIONS(4),
     /** Commands of Redis clients that are queued in a transaction, or under way. Large ones of writers count as request bodies. */
     COMMANDS(4);
 

@@ -15,6 +15,7 @@ import dev.tidemark.read.TailAnswer;
 import io.vertx.core.AsyncResult;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -27,7 +28,8 @@ final class FilteredSubscription implements Subscription, Subscriber {
     private final Search search;
     private final SieveCache sieves;
     private final SieveCache.Entry sieve;
-    private final SearchSubscriber subscriber;
+    private final Subscriber subscriber;
+    private final Consumer<FoundTail> searched;
 
     /** Null while the start is searched. */
     private @Nullable Subscription all;
@@ -37,7 +39,8 @@ final class FilteredSubscription implements Subscription, Subscriber {
     private boolean paused;
     private boolean closed;
 
-    FilteredSubscription(Search search, SieveCache sieves, SearchSubscriber subscriber) {
+    FilteredSubscription(Search search, SieveCache sieves, Subscriber subscriber, Consumer<FoundTail> searched) {
+        this.searched = searched;
         this.search = search;
         this.sieves = sieves;
         this.subscriber = subscriber;
@@ -76,7 +79,7 @@ final class FilteredSubscription implements Subscription, Subscriber {
         for (Gap gap : found.result().gaps()) {
             start = Position.min(start, gap.from());
         }
-        subscriber.searched(found.result());
+        searched.accept(found.result());
         String after = new Cursor(tail.cursor().generation(), start).toString();
         follow(new SubscribeRequest(after, -1, request.view(), request.closeOnGap(), request.slow()));
     }
@@ -156,6 +159,11 @@ final class FilteredSubscription implements Subscription, Subscriber {
     @Override
     public boolean writable() {
         return subscriber.writable();
+    }
+
+    @Override
+    public @Nullable Turn turn() {
+        return subscriber.turn();
     }
 
     // ---- calls from the subscriber

@@ -6,11 +6,13 @@ import dev.tidemark.event.id.StreamName;
 import dev.tidemark.read.ReadRequest;
 import dev.tidemark.read.Reads;
 import dev.tidemark.read.SubscribeRequest;
+import dev.tidemark.read.Subscriber;
 import dev.tidemark.read.Subscription;
 import dev.tidemark.read.View;
 import dev.tidemark.runtime.ClientMemory;
 import dev.tidemark.runtime.MemoryUse;
 import io.vertx.core.Future;
+import java.util.function.Consumer;
 
 /**
  * The reads of one client in one stream, with one filter. A filter changes which events are given, and never ids, cursors, order or gaps.
@@ -61,7 +63,17 @@ public record Search(
      */
     public Subscription subscribe(
             SubscribeRequest request, long bytesMax, SieveCache sieves, SearchSubscriber subscriber) {
-        FilteredSubscription subscription = new FilteredSubscription(this, sieves, subscriber);
+        return subscribe(request, bytesMax, sieves, subscriber, subscriber::searched);
+    }
+
+    /** @param searched see {@link SearchSubscriber#searched} */
+    public Subscription subscribe(
+            SubscribeRequest request,
+            long bytesMax,
+            SieveCache sieves,
+            Subscriber subscriber,
+            Consumer<FoundTail> searched) {
+        FilteredSubscription subscription = new FilteredSubscription(this, sieves, subscriber, searched);
         subscription.start(request, bytesMax);
         return subscription;
     }

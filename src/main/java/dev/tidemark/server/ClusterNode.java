@@ -19,6 +19,7 @@ import dev.tidemark.ingest.Writes;
 import dev.tidemark.livelog.ClusterTable;
 import dev.tidemark.livelog.redis.RedisAddress;
 import dev.tidemark.livelog.redis.RedisSettings;
+import dev.tidemark.read.ManyReads;
 import dev.tidemark.read.StreamNames;
 import dev.tidemark.relay.Relays;
 import dev.tidemark.relay.ShardUpstream;
@@ -238,19 +239,24 @@ public final class ClusterNode {
                 listeners::warnings,
                 clock);
 
+        RemoteNames names = new RemoteNames(calls);
         return new Parts(
                 node,
                 new Backend(
                         streams,
                         many,
                         reads,
+                        new ManyReads(
+                                (prefixes, after, limit) -> names.listReachable(prefixes, after, limit, loops.loop()),
+                                configuration.get(ConfigurationKey.MEMORY_IDLE_AFTER),
+                                streams::hasRoomToFollow),
                         reads,
                         groups,
                         streams.groupOverview(),
                         listeners.around(health),
                         new Backend.Spreading(spreads, node, shards.served())),
                 writes,
-                new RemoteNames(calls),
+                names,
                 calls,
                 new NodeAdmin(
                         vertx,

@@ -22,6 +22,7 @@ import dev.tidemark.keeper.RefusedFor;
 import dev.tidemark.keeper.StreamDirectory;
 import dev.tidemark.livelog.LiveLog;
 import dev.tidemark.livelog.ManagedLiveLog;
+import dev.tidemark.read.ManyReads;
 import dev.tidemark.read.Reads;
 import dev.tidemark.read.StreamReads;
 import dev.tidemark.read.audit.Audits;
@@ -332,7 +333,16 @@ public final class Shard {
                 new StreamIngest(directory, appends, storage::keep, options.limits(), parsing, new VertxLoops(vertx));
         ManyAppends many =
                 new ManyAppends(ingest::storePart, options.limits(), parsing, CallerContext.of(vertx), clock);
-        return new Backend(ingest, many, reads, this::foldNow, groups, journals.overview(groups), health, null);
+        return new Backend(
+                ingest,
+                many,
+                reads,
+                ManyReads.of(streams, options.keeperLimits().idleMs()),
+                this::foldNow,
+                groups,
+                journals.overview(groups),
+                health,
+                null);
     }
 
     /** The workers of a process that parse large bodies. Half of the cores are left for the event loops. */

@@ -3,6 +3,7 @@ package dev.tidemark.shard;
 import dev.tidemark.event.ExpectedEnd;
 import dev.tidemark.event.NewEvent;
 import dev.tidemark.event.id.Position;
+import dev.tidemark.event.id.Problem;
 import dev.tidemark.event.id.StreamId;
 import dev.tidemark.event.id.StreamName;
 import dev.tidemark.group.GroupOverview;
@@ -51,6 +52,11 @@ final class ShardJournals implements GroupStore {
     @Override
     public Future<?> use(StreamName stream) {
         return directory.streams().use(stream);
+    }
+
+    @Override
+    public @Nullable Problem doubtOfOwner() {
+        return directory.streams().doubtOfOwner();
     }
 
     @Override

@@ -53,6 +53,11 @@ public final class SpreadChanges implements Streams {
         rounds = new Turns<>(ports.callers());
     }
 
+    @Override
+    public @Nullable Problem doubtOfOwner() {
+        return streams.doubtOfOwner();
+    }
+
     /** Finishes the changes that the last owner may have begun. */
     public void resume() {
         for (KeeperStream stream : streams.view()) {

@@ -7,6 +7,7 @@ import dev.tidemark.event.id.Position;
 import dev.tidemark.event.id.Problem;
 import dev.tidemark.event.id.StreamName;
 import dev.tidemark.read.PositionRange;
+import dev.tidemark.read.Quiet;
 import dev.tidemark.read.ReadRequest;
 import dev.tidemark.read.Reads;
 import dev.tidemark.read.Seam;
@@ -16,10 +17,12 @@ import dev.tidemark.read.SubscribeRequest;
 import dev.tidemark.read.Subscriber;
 import dev.tidemark.read.Subscription;
 import dev.tidemark.read.TailAnswer;
+import dev.tidemark.read.Unread;
 import dev.tidemark.read.Verification;
 import dev.tidemark.read.View;
 import dev.tidemark.retention.FoldRequests;
 import io.vertx.core.Future;
+import org.jspecify.annotations.Nullable;
 
 /** The reads and folds of all streams of a cluster. Merges the members of spread streams, and passes other streams on. Any event loop. */
 public final class SpreadReads implements Reads, FoldRequests {
@@ -90,6 +93,19 @@ public final class SpreadReads implements Reads, FoldRequests {
                         ? stream.fromEach(ArchiveCalls.class, (calls, id) -> calls.lengthAbove(id, standing.expired()))
                         : Future.failedFuture(stream.away(standing.missing())))
                 .map(lengths -> lengths.stream().mapToLong(Long::longValue).sum());
+    }
+
+    @Override
+    public Future<Unread> unread(StreamName name, @Nullable String after, Position through, View view) {
+        return map.either(
+                name,
+                () -> whole.unread(name, after, through, view),
+                stream -> Unread.read(this, name, after, through, view));
+    }
+
+    @Override
+    public Future<Quiet> await(StreamName name, @Nullable Cursor after, long waitMs) {
+        return map.known(name) == null ? whole.await(name, after, waitMs) : Future.succeededFuture(Quiet.NO);
     }
 
     @Override

@@ -219,6 +219,16 @@ public interface LiveStream {
      */
     Runnable follow(Runnable onAdvance);
 
+    /** Like {@link #follow}, but lets the stream become idle. The caller must hold this object meanwhile. */
+    default Runnable watch(Runnable onAdvance) {
+        return follow(onAdvance);
+    }
+
+    /** True if the stream may become idle, or {@link #isIdleAndWhole}. */
+    default boolean isWatchable() {
+        return false;
+    }
+
     /** False if nobody is told when the stream advances. */
     default boolean hasFollowers() {
         return true;

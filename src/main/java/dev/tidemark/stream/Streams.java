@@ -10,6 +10,7 @@ import dev.tidemark.event.settings.Units;
 import io.vertx.core.Future;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
@@ -21,6 +22,16 @@ public interface Streams {
     /** The stream of that name, or null. Its lifetime may be over, so requests ask {@link #use} or {@link #look}. */
     @Nullable
     LiveStream find(StreamName name);
+
+    /** The refusal that takes the place of "not found" while another node may own these streams, and have new ones; else null. */
+    default @Nullable Problem doubtOfOwner() {
+        return null;
+    }
+
+    /** The failure of a request whose stream isn't here. */
+    default Problem absent(StreamName name) {
+        return Objects.requireNonNullElseGet(doubtOfOwner(), () -> Problem.noStream(name));
+    }
 
     /**
      * The stream that a request finds, or null. Deletes a stream first whose {@code expire_after} is over. The result never fails, and is

@@ -13,6 +13,7 @@ import dev.tidemark.http.forward.Front;
 import dev.tidemark.http.forward.NodeTrust;
 import dev.tidemark.ingest.BodyMemory;
 import dev.tidemark.ingest.ManyAppends;
+import dev.tidemark.read.ManyReads;
 import dev.tidemark.retention.FoldRequests;
 import dev.tidemark.runtime.CallerContext;
 import dev.tidemark.runtime.Clock;
@@ -114,7 +115,20 @@ final class EdgeFixture implements AutoCloseable {
                 ingest::storePart, options.limits(), vertx::executeBlocking, CallerContext.of(vertx), Clock.system());
         return new HttpEdge(
                 vertx,
-                new Backend(ingest, many, reads, folds, groups.port, groups.overview, () -> checks, null),
+                new Backend(
+                        ingest,
+                        many,
+                        reads,
+                        new ManyReads(
+                                (prefixes, after, limit) ->
+                                        Future.succeededFuture(new ManyReads.Listed(List.of(), List.of())),
+                                60_000,
+                                () -> true),
+                        folds,
+                        groups.port,
+                        groups.overview,
+                        () -> checks,
+                        null),
                 front,
                 options,
                 new BodyMemory(bodiesBytesMax, Clock.system()),

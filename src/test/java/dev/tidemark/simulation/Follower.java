@@ -63,7 +63,7 @@ final class Follower {
         } else {
             follow(
                     site.any(),
-                    1 + world.random.nextInt(6_000),
+                    1 + world.random.nextInt(world.oneIn(3) ? 30_000 : 6_000),
                     anyView(),
                     world.oneIn(4) ? SubscribeRequest.Slow.SKIP : SubscribeRequest.Slow.ARCHIVE);
         }
@@ -73,7 +73,7 @@ final class Follower {
         follow(site.any(), ms, anyView(), SubscribeRequest.Slow.ARCHIVE);
     }
 
-    /** Subscribes for some time, in place of an earlier request. */
+    /** Subscribes for some time, in place of an earlier request. With an odd time, the subscription may park. */
     @CanIgnoreReturnValue
     Session follow(Owner via, long ms, View view, SubscribeRequest.Slow slow) {
         return follow(
@@ -87,7 +87,9 @@ final class Follower {
         session = next;
         var unused = site.sendVia(via, "follow " + stream.id + " after " + passed + " " + request.view(), backend -> {
             next.loop = Vertx.currentContext();
-            next.subscription = backend.reads().subscribe(stream.kind.stream, request, next);
+            next.subscription = ms % 2 == 1
+                    ? new SharedConnection(via).subscribe(stream.kind.stream, request, next)
+                    : backend.reads().subscribe(stream.kind.stream, request, next);
             return Future.succeededFuture(next.loop.owner().setTimer(ms, over -> next.subscription.close()));
         });
         return next;

@@ -7,8 +7,12 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNotNull;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import dev.tidemark.backend.Backend;
 import dev.tidemark.event.id.Gap;
 import dev.tidemark.event.id.Position;
+import dev.tidemark.event.id.Problem;
+import dev.tidemark.group.GroupId;
+import dev.tidemark.read.View;
 import dev.tidemark.tier.FormatMark;
 import io.vertx.core.Future;
 import java.util.List;
@@ -44,6 +48,26 @@ class NodeFaultsTest {
             scene.settle();
             scene.appendToEach(stream, 1);
             scene.checkWhole(stream);
+        });
+    }
+
+    @Test
+    void anOustedOwnerCallsNoStreamAndNoGroupAbsent() throws Exception {
+        NodeScene.play(scene -> {
+            Owner old = scene.owner(PLAIN, 0);
+            Backend shard = old.backend().spreading().served().get(scene.site().shardOf(PLAIN.stream, 0));
+            old.machine.cutsFromTable++;
+            scene.site().trouble(0);
+            scene.runUntil("another node has the shard", () -> scene.owner(PLAIN, 0) != old);
+            scene.connectTo(PLAIN, 0);
+            scene.await(scene.writers().create(PLAIN));
+            for (Future<?> request : List.of(
+                    old.begin(() -> shard.reads().tail(PLAIN.stream, 1, View.LIVE, 1 << 20)),
+                    old.begin(() -> shard.ingest().look(PLAIN.stream)),
+                    old.begin(() -> shard.groups().show(new GroupId(PLAIN.stream, "new"))))) {
+                assertEquals(
+                        Problem.Kind.UNAVAILABLE, ((Problem) scene.end(request).cause()).kind(), request::toString);
+            }
         });
     }
 

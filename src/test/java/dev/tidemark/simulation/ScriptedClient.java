@@ -35,6 +35,7 @@ import java.util.Objects;
 import java.util.TreeMap;
 import java.util.function.Function;
 import java.util.stream.Collectors;
+import java.util.stream.IntStream;
 
 /** A client and operator that names its own streams and events, and waits for each response. */
 class ScriptedClient {
@@ -196,6 +197,14 @@ class ScriptedClient {
             read.gaps.addAll(page.gaps());
             return page.end() ? Future.succeededFuture(read) : pull(scan, descending, read);
         });
+    }
+
+    /** The payloads as {@link #append} takes them. */
+    static List<String> texts(List<Slice> events) {
+        return events.stream()
+                .flatMap(slice -> IntStream.range(slice.from(), slice.to()).mapToObj(slice.chunk()::event))
+                .map(event -> new String(event.payload(), StandardCharsets.UTF_8).replace("\"", ""))
+                .toList();
     }
 
     void assertWhole(String stream, String... events) {

@@ -303,7 +303,7 @@ final class ShardSimulation {
             world.check(stream.kind != StreamKind.EXPIRING, "%s doesn't expire", stream.id);
             readWhole(stream);
             world.check(stream.kind != StreamKind.FINISHING || stream.finish != null, "%s doesn't finish", stream.id);
-            follower(stream).follow(60_000);
+            follower(stream).follow(60_000 + world.random.nextInt(2));
             // The ack_wait of held events begins anew when their group is loaded.
             consumers.list(stream);
             appendStale(stream);

@@ -32,6 +32,7 @@ import io.vertx.core.Future;
 import io.vertx.core.Promise;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.BiFunction;
@@ -166,8 +167,14 @@ public final class ShardGroups implements Groups {
         Promise<T> result = callers.promise();
         lane(stream)
                 .loop()
-                .post(() -> use(stream).onComplete(decided -> run(stream, step).onComplete(result)));
+                .post(() -> use(stream)
+                        .onComplete(decided -> run(stream, step)
+                                .onComplete(result::complete, failure -> result.fail(certain(failure)))));
         return result.future();
+    }
+
+    private Throwable certain(Throwable failure) {
+        return Problem.isNotFound(failure) ? Objects.requireNonNullElse(store.doubtOfOwner(), failure) : failure;
     }
 
     /** All calls wait for the same decision, so that a later one can't overtake. */

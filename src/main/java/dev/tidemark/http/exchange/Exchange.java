@@ -104,6 +104,11 @@ public final class Exchange {
         return edge.access.isOpen() ? edge.access.caller(null) : peer.caller(edge.access, shownToken());
     }
 
+    /** The client, with a token that it has shown later. */
+    public Caller caller(String token) {
+        return edge.access.caller(token);
+    }
+
     private @Nullable String shownToken() {
         return ShownToken.of(
                 onlyHeader(RequestHeader.AUTHORIZATION), request.getHeader(RequestHeader.WEBSOCKET_PROTOCOL));

@@ -29,10 +29,13 @@ final class AwaitedStream {
      */
     static void await(FollowSession session, SubscribeRequest request, Consumer<SubscribeRequest> subscribe) {
         if (!session.resumes) {
-            SubscribeRequest all =
-                    new SubscribeRequest("earliest", -1, request.view(), request.closeOnGap(), request.slow());
+            SubscribeRequest all = fromFirst(request);
             session.whenAbsent = new AwaitedStream(session, () -> subscribe.accept(all))::lookLater;
         }
+    }
+
+    static SubscribeRequest fromFirst(SubscribeRequest request) {
+        return new SubscribeRequest("earliest", -1, request.view(), request.closeOnGap(), request.slow());
     }
 
     private void lookLater() {

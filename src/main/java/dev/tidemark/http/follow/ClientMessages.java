@@ -4,6 +4,7 @@ import dev.tidemark.http.HttpOptions;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelInboundHandlerAdapter;
 import io.netty.handler.codec.DecoderException;
+import io.netty.handler.codec.TooLongFrameException;
 import io.netty.handler.codec.http.websocketx.BinaryWebSocketFrame;
 import io.netty.handler.codec.http.websocketx.CorruptedWebSocketFrameException;
 import io.netty.handler.codec.http.websocketx.TextWebSocketFrame;
@@ -35,6 +36,11 @@ final class ClientMessages extends ChannelInboundHandlerAdapter {
 
         /** More may be written. */
         void drained();
+
+        /** True if a wrong message must not end the socket, because many subscriptions share it. */
+        default boolean isShared() {
+            return false;
+        }
     }
 
     private final WebSocketOutput output;
@@ -53,7 +59,7 @@ final class ClientMessages extends ChannelInboundHandlerAdapter {
             obey(text.text());
             ReferenceCountUtil.release(message);
         } else if (message instanceof BinaryWebSocketFrame) {
-            end(WebSocketCloseStatus.INVALID_MESSAGE_TYPE, "binary messages aren't understood; send text");
+            refuse(WebSocketCloseStatus.INVALID_MESSAGE_TYPE, "binary messages aren't understood; send text");
             ReferenceCountUtil.release(message);
         } else {
             context.fireChannelRead(message);
@@ -81,10 +87,18 @@ final class ClientMessages extends ChannelInboundHandlerAdapter {
 
     private void complain() {
         complaints++;
-        if (complaints > COMPLAINTS_MAX || !output.writable()) {
+        if (!session.isShared() && (complaints > COMPLAINTS_MAX || !output.writable())) {
             end(WebSocketCloseStatus.POLICY_VIOLATION, "too many messages that aren't understood");
         } else {
             output.complain("message not understood; allowed are " + session.allowed());
+        }
+    }
+
+    private void refuse(WebSocketCloseStatus status, String reason) {
+        if (session.isShared()) {
+            output.complain(reason);
+        } else {
+            end(status, reason);
         }
     }
 
@@ -103,7 +117,13 @@ final class ClientMessages extends ChannelInboundHandlerAdapter {
             end(frame.closeStatus(), "the frame is malformed or too long: " + frame.getMessage());
         } else if (cause instanceof DecoderException) {
             int most = HttpOptions.CLIENT_MESSAGE_BYTES_MAX;
-            end(WebSocketCloseStatus.MESSAGE_TOO_BIG, "a message may have at most " + most + " bytes");
+            String reason = "a message may have at most " + most + " bytes";
+            // After a failed decompression, no later message can be read.
+            if (cause instanceof TooLongFrameException) {
+                refuse(WebSocketCloseStatus.MESSAGE_TOO_BIG, reason);
+            } else {
+                end(WebSocketCloseStatus.MESSAGE_TOO_BIG, reason);
+            }
         } else {
             context.fireExceptionCaught(cause);
         }

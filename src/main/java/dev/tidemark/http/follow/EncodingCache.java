@@ -1,6 +1,7 @@
 package dev.tidemark.http.follow;
 
 import dev.tidemark.event.chunk.Slice;
+import dev.tidemark.event.id.StreamName;
 import dev.tidemark.http.json.EventWriter;
 import dev.tidemark.http.json.JsonOut;
 import io.netty.buffer.ByteBuf;
@@ -11,6 +12,8 @@ import java.util.Deque;
 import java.util.EnumMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The lists of events that were encoded last on this event loop. Followers that get the same list object share its bytes, in each form.
@@ -45,9 +48,13 @@ public final class EncodingCache {
     /** One list of events, in the forms that were asked for. */
     private static final class Encoded {
         private final List<Slice> list;
+        /** The name in the batches; null for none. */
+        private final @Nullable StreamName stream;
+
         private final Map<Form, ByteBuf> forms = new EnumMap<>(Form.class);
 
-        Encoded(List<Slice> list) {
+        Encoded(@Nullable StreamName stream, List<Slice> list) {
+            this.stream = stream;
             this.list = list;
         }
     }
@@ -60,25 +67,40 @@ public final class EncodingCache {
      */
     public ByteBuf frames(List<Slice> events, boolean batch, boolean compressed, ByteBufAllocator allocator) {
         return compressed
-                ? in(batch ? Form.COMPRESSED_BATCHES : Form.COMPRESSED_FRAMES, events, allocator)
-                : in(batch ? Form.BATCHES : Form.FRAMES, events, allocator);
+                ? in(batch ? Form.COMPRESSED_BATCHES : Form.COMPRESSED_FRAMES, of(null, events), allocator)
+                : in(batch ? Form.BATCHES : Form.FRAMES, of(null, events), allocator);
     }
 
     /** The events as Server-Sent Events. The caller owns one reference. */
     ByteBuf serverSentEvents(List<Slice> events, ByteBufAllocator allocator) {
-        return in(Form.SERVER_SENT, events, allocator);
+        return in(Form.SERVER_SENT, of(null, events), allocator);
     }
 
-    private ByteBuf in(Form form, List<Slice> events, ByteBufAllocator allocator) {
-        Encoded encoded = of(events);
+    /** Batches that name their stream, as WebSocket frames. */
+    ByteBuf namedFrames(StreamName stream, List<Slice> events, boolean compressed, ByteBufAllocator allocator) {
+        return in(compressed ? Form.COMPRESSED_BATCHES : Form.BATCHES, of(stream, events), allocator);
+    }
+
+    /** The same as Server-Sent Events. */
+    ByteBuf serverSentBatches(StreamName stream, List<Slice> events, ByteBufAllocator allocator) {
+        return in(Form.SERVER_SENT, of(stream, events), allocator);
+    }
+
+    private ByteBuf in(Form form, Encoded encoded, ByteBufAllocator allocator) {
+        List<Slice> events = encoded.list;
         ByteBuf bytes = encoded.forms.get(form);
         if (bytes == null) {
             bytes = switch (form) {
                 case FRAMES -> EventWriter.frames(events, allocator);
-                case BATCHES -> EventWriter.batchFrames(events, allocator);
-                case COMPRESSED_FRAMES -> compression.deflated(in(Form.FRAMES, events, allocator), allocator);
-                case COMPRESSED_BATCHES -> compression.deflated(in(Form.BATCHES, events, allocator), allocator);
-                case SERVER_SENT -> lines(EventWriter.serverSentEvents(events), allocator);
+                case BATCHES -> EventWriter.batchFrames(encoded.stream, events, allocator);
+                case COMPRESSED_FRAMES -> compression.deflated(in(Form.FRAMES, encoded, allocator), allocator);
+                case COMPRESSED_BATCHES -> compression.deflated(in(Form.BATCHES, encoded, allocator), allocator);
+                case SERVER_SENT ->
+                    lines(
+                            encoded.stream == null
+                                    ? EventWriter.serverSentEvents(events)
+                                    : EventWriter.serverSentBatches(encoded.stream, events),
+                            allocator);
             };
             encoded.forms.put(form, bytes);
             if (form != Form.COMPRESSED_FRAMES && form != Form.COMPRESSED_BATCHES) {
@@ -98,15 +120,15 @@ public final class EncodingCache {
     }
 
     @SuppressWarnings("ReferenceEquality") // Subscriber.events promises the same object
-    private Encoded of(List<Slice> events) {
+    private Encoded of(@Nullable StreamName stream, List<Slice> events) {
         for (Encoded encoded : kept) {
-            if (encoded.list == events) {
+            if (encoded.list == events && Objects.equals(encoded.stream, stream)) {
                 kept.remove(encoded);
                 kept.addFirst(encoded);
                 return encoded;
             }
         }
-        Encoded encoded = new Encoded(events);
+        Encoded encoded = new Encoded(stream, events);
         kept.addFirst(encoded);
         return encoded;
     }

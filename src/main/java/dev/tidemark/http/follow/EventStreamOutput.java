@@ -2,18 +2,22 @@ package dev.tidemark.http.follow;
 
 import dev.tidemark.event.chunk.Slice;
 import dev.tidemark.event.id.Cursor;
+import dev.tidemark.event.id.StreamName;
 import dev.tidemark.http.exchange.Accept;
 import dev.tidemark.http.exchange.Exchange;
 import dev.tidemark.http.exchange.ProblemJson;
 import dev.tidemark.http.json.JsonOut;
+import io.netty.buffer.ByteBuf;
+import io.netty.buffer.ByteBufAllocator;
 import java.util.List;
+import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
  * A follower's event stream (Server-Sent Events). The answer's head goes out with the first message. So a problem before that becomes an
  * answer with a status of its own, and a browser doesn't retry for ever.
  */
-final class EventStreamOutput implements FollowOutput {
+final class EventStreamOutput implements ConnectionOutput {
     private final Exchange exchange;
     private final EncodingCache encodings;
     private boolean begun;
@@ -25,11 +29,20 @@ final class EventStreamOutput implements FollowOutput {
 
     @Override
     public void events(List<Slice> events, boolean batch) {
+        write(allocator -> encodings.serverSentEvents(events, allocator));
+    }
+
+    @Override
+    public void eventsOf(StreamName stream, List<Slice> events) {
+        write(allocator -> encodings.serverSentBatches(stream, events, allocator));
+    }
+
+    private void write(Function<ByteBufAllocator, ByteBuf> encode) {
         if (!begin()) {
             return;
         }
         try {
-            exchange.write(encodings.serverSentEvents(events, exchange.peer.channel.alloc()));
+            exchange.write(encode.apply(exchange.peer.channel.alloc()));
         } catch (OutOfMemoryError full) {
             exchange.peer.abort();
         }
@@ -53,7 +66,7 @@ final class EventStreamOutput implements FollowOutput {
     }
 
     /** Begins the answer if necessary. False if there is no answer to write into any more. */
-    private boolean begin() {
+    boolean begin() {
         if (exchange.answered()) {
             return false;
         }

@@ -12,6 +12,7 @@ public final class FollowFigures {
     final LongAdder given = new LongAdder();
     final LongAdder encoded = new LongAdder();
     volatile long waitingBytes;
+    volatile long parked;
     /** Time from an event's id to the moment when a follower at the tail is given the event. */
     public final DurationHistogram lag = new DurationHistogram();
 
@@ -87,6 +88,11 @@ public final class FollowFigures {
     /** Events encoded into frames or lines. There are fewer of these, because followers at the same position share them. */
     public long encodedEvents() {
         return encoded.sum();
+    }
+
+    /** Number of subscriptions that wait for a quiet stream without keeping it awake. */
+    public long parked() {
+        return parked;
     }
 
     /** Bytes that wait for WebSocket clients now. */

@@ -9,28 +9,37 @@ import dev.tidemark.event.id.StreamName;
 import dev.tidemark.http.HttpOptions;
 import dev.tidemark.http.MemberRoutes;
 import dev.tidemark.http.Parameters;
+import dev.tidemark.http.StreamsBody;
 import dev.tidemark.http.exchange.Exchange;
 import dev.tidemark.http.exchange.HttpProblem;
 import dev.tidemark.http.exchange.ProblemJson;
 import dev.tidemark.http.exchange.Searcher;
 import dev.tidemark.http.follow.FollowFigures.Closed;
+import dev.tidemark.read.Parking;
 import dev.tidemark.read.Reads;
 import dev.tidemark.read.SubscribeRequest;
 import dev.tidemark.read.SubscribeRequest.Slow;
+import dev.tidemark.read.Subscriber;
 import dev.tidemark.read.Subscription;
 import dev.tidemark.runtime.Clock;
+import dev.tidemark.runtime.VertxLoops;
 import dev.tidemark.search.SieveCache;
 import io.vertx.core.http.ServerWebSocket;
 import io.vertx.core.http.impl.HttpUtils;
+import io.vertx.core.internal.ContextInternal;
 import java.net.URI;
 import java.net.URISyntaxException;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Locale;
+import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.function.BiConsumer;
+import java.util.function.BiFunction;
 import java.util.function.Consumer;
 import java.util.regex.Pattern;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** Serves followers of a stream, over WebSocket or as an event stream. Starts their sessions, and keeps those of this event loop. */
@@ -47,13 +56,15 @@ public final class FollowRoutes {
     private static final String STOPPING = "the server is stopping";
 
     public final FollowFigures figures = new FollowFigures();
-    private final Backend backend;
-    private final ClientLimits limits;
+    final Backend backend;
+    final ClientLimits limits;
     private final HttpOptions options;
-    private final Clock clock;
+    final Clock clock;
     private final EncodingCache encodings = new EncodingCache(figures);
     private final SieveCache sieves = new SieveCache();
     private final Set<FollowSession> followers = new HashSet<>();
+    private final Set<ManyFollows> shared = new HashSet<>();
+    private @Nullable Parking parking;
     private int ticks;
     private boolean stopping;
 
@@ -136,6 +147,77 @@ public final class FollowRoutes {
         start(session, exchange, EVENT_STREAM, exchange.onlyHeader("Last-Event-ID"));
     }
 
+    // ---- many streams on a connection
+
+    /** {@code /v1/subscribe}: a WebSocket, or an event stream for the streams in the body. */
+    public void many(Exchange exchange) {
+        if (exchange.onlyReads()) {
+            // A doubled header is refused before the upgrade.
+            var unused = exchange.caller();
+            upgrade(exchange, (socket, output) -> manyOnSocket(exchange, socket, output));
+            return;
+        }
+        long heartbeatMs = admitMany(exchange);
+        StreamsBody.collect(
+                exchange, List.of("streams"), body -> manyInResponse(exchange, body.get("streams"), heartbeatMs));
+    }
+
+    /** Gives the time between heartbeats. */
+    private long admitMany(Exchange exchange) {
+        exchange.caller().mustBeKnown();
+        if (stopping) {
+            throw new Problem(Problem.Kind.UNAVAILABLE, STOPPING);
+        }
+        return heartbeatMs(Parameters.of(exchange.target.query(), List.of("heartbeat")));
+    }
+
+    private void manyOnSocket(Exchange exchange, ServerWebSocket socket, WebSocketOutput output) {
+        ManyFollows many = new ManyFollows(this, exchange, output);
+        shared.add(many);
+        socket.closeHandler(v -> many.finish(Closed.CLIENT));
+        output.listen(new ClientMessages(output, many));
+        output.share();
+        try {
+            many.heartbeatMs = admitMany(exchange);
+        } catch (Problem refused) {
+            many.fail(refused);
+        }
+    }
+
+    private void manyInResponse(Exchange exchange, @Nullable Object streams, long heartbeatMs) {
+        if (!(streams instanceof List<?> all) || all.isEmpty() || !all.stream().allMatch(Map.class::isInstance)) {
+            throw Problem.badParameter(
+                    "streams", "'streams' must be a list of objects such as {\"stream\":\"chat/7\"}");
+        }
+        StreamsBody.checkCount(all.size());
+        exchange.checkTraffic();
+        EventStreamOutput output = new EventStreamOutput(exchange, encodings);
+        if (!output.begin()) {
+            return;
+        }
+        ManyFollows many = new ManyFollows(this, exchange, output);
+        many.heartbeatMs = heartbeatMs;
+        shared.add(many);
+        exchange.onAbandoned(() -> many.finish(Closed.CLIENT));
+        exchange.onInputEnd = () -> {
+            many.finish(Closed.CLIENT);
+            output.end();
+        };
+        exchange.response.drainHandler(v -> many.drained());
+        all.forEach(one -> many.obey("subscribe", (Map<?, ?>) one));
+    }
+
+    Parking parking(Exchange first) {
+        if (parking == null) {
+            parking = new Parking(
+                    backend.reads(),
+                    backend.manyReads().idleMs(),
+                    first.peer.intake.clients(),
+                    VertxLoops.of(ContextInternal.current().unwrap()));
+        }
+        return parking;
+    }
+
     // ---- all followers
 
     /** @param lastEventId position with which a browser resumes; goes before everything in the query */
@@ -150,8 +232,7 @@ public final class FollowRoutes {
             Parameters parameters = Parameters.of(exchange.target.query(), allowed);
             SubscribeRequest request = request(parameters, lastEventId);
             session.heartbeatMs = heartbeatMs(parameters);
-            String after = request.after();
-            session.resumes = after != null && !after.equals("earliest") && !after.equals("latest");
+            session.resumes = resumes(request);
             session.batch = parameters.flag("batch", false);
             Filter filter = parameters.filter();
             if (stopping) {
@@ -159,17 +240,8 @@ public final class FollowRoutes {
                 return;
             }
             Reads reads = MemberRoutes.answering(backend, name, parameters).reads();
-            Consumer<SubscribeRequest> subscribe = asked -> session.start(reads.subscribe(name, asked, session));
-            if (filter != null) {
-                limits.filters.join(name, filter.text());
-                session.whenOver = () -> {
-                    limits.unsubscribe(client);
-                    limits.filters.leave(name, filter.text());
-                };
-                subscribe =
-                        asked -> session.start(Searcher.search(exchange, reads, name, filter, () -> !session.isOver())
-                                .subscribe(asked, options.limits().pageBytesMax(), sieves, session));
-            }
+            var ordinary = subscribing(session, exchange, reads, name, filter);
+            Consumer<SubscribeRequest> subscribe = asked -> session.start(ordinary.apply(asked, session));
             if (parameters.flag("wait", false)) {
                 AwaitedStream.await(session, request, subscribe);
             }
@@ -179,12 +251,33 @@ public final class FollowRoutes {
         }
     }
 
+    /** The way to start a session's subscriptions. Its filter counts from now on. */
+    BiFunction<SubscribeRequest, Subscriber, Subscription> subscribing(
+            FollowSession session, Exchange exchange, Reads reads, StreamName name, @Nullable Filter filter) {
+        if (filter == null) {
+            return (request, to) -> reads.subscribe(name, request, to);
+        }
+        limits.filters.join(name, filter.text());
+        Runnable before = session.whenOver;
+        session.whenOver = () -> {
+            before.run();
+            limits.filters.leave(name, filter.text());
+        };
+        return (request, to) -> Searcher.search(exchange, reads, name, filter, () -> !session.isOver())
+                .subscribe(request, options.limits().pageBytesMax(), sieves, to, session::searched);
+    }
+
+    static boolean resumes(SubscribeRequest request) {
+        String after = request.after();
+        return after != null && !after.equals("earliest") && !after.equals("latest");
+    }
+
     long heartbeatMs(Parameters parameters) {
         long asked = 1_000 * parameters.number("heartbeat", 0, 1, HEARTBEAT_SECONDS_MAX);
         return asked == 0 ? options.timeouts().heartbeatMs() : asked;
     }
 
-    private static SubscribeRequest request(Parameters parameters, @Nullable String lastEventId) {
+    static SubscribeRequest request(Parameters parameters, @Nullable String lastEventId) {
         String resume = lastEventId == null || lastEventId.isEmpty() ? parameters.text("last_event_id") : lastEventId;
         String after = resume == null ? parameters.text("after") : resume;
         int tail = (int) parameters.number("tail", -1, 0, Limits.TAIL_MAX);
@@ -202,7 +295,8 @@ public final class FollowRoutes {
 
     /** True if a follower is there whose connection isn't closed yet. */
     public boolean isBusy() {
-        return followers.stream().anyMatch(FollowSession::isOpen);
+        return followers.stream().anyMatch(FollowSession::isOpen)
+                || shared.stream().anyMatch(many -> many.output.isOpen());
     }
 
     public void tick(long nowNs) {
@@ -214,15 +308,21 @@ public final class FollowRoutes {
             return;
         }
         followers.removeIf(follower -> !follower.isOpen());
-        long waitingBytes = 0;
-        for (FollowSession follower : followers) {
-            if (follower.output instanceof WebSocketOutput socket) {
-                waitingBytes += socket.waitingBytes();
-                socket.tick(nowNs);
-            }
-            follower.tick(nowNs);
-        }
-        figures.waitingBytes = waitingBytes;
+        shared.removeIf(many -> many.isOver() && !many.output.isOpen());
+        figures.waitingBytes =
+                sockets().mapToLong(WebSocketOutput::waitingBytes).sum();
+        figures.parked = parking == null ? 0 : parking.count();
+        sockets().forEach(socket -> socket.tick(nowNs));
+        followers.forEach(follower -> follower.tick(nowNs));
+        shared.forEach(many -> many.tick(nowNs));
+    }
+
+    private Stream<WebSocketOutput> sockets() {
+        return Stream.concat(
+                        followers.stream().map(one -> one.output),
+                        shared.stream().map(many -> many.output))
+                .filter(WebSocketOutput.class::isInstance)
+                .map(WebSocketOutput.class::cast);
     }
 
     /**
@@ -238,22 +338,22 @@ public final class FollowRoutes {
                 return true;
             }
         }
-        return false;
+        Optional<ManyFollows> any =
+                shared.stream().filter(many -> !many.isOver()).findAny();
+        any.ifPresent(many -> many.end("there are too many connections"));
+        return any.isPresent();
     }
 
     /** Tells every follower where to resume, and closes. */
     public void stop() {
         stopping = true;
         followers.forEach(follower -> follower.end(STOPPING));
+        shared.forEach(many -> many.end(STOPPING));
     }
 
     /** Cuts off the WebSockets that are still there. */
     public void kill() {
-        for (FollowSession follower : followers) {
-            if (follower.output instanceof WebSocketOutput socket) {
-                socket.kill();
-            }
-        }
+        sockets().forEach(WebSocketOutput::kill);
         encodings.close();
     }
 }

@@ -26,6 +26,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.function.Consumer;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -43,6 +44,8 @@ final class FollowSession implements SearchSubscriber, ClientMessages.Receiver {
     boolean batch;
     /** Silence after which a heartbeat is sent. */
     long heartbeatMs;
+    /** False for a heartbeat without news, if the connection has heartbeats of its own. */
+    Predicate<Subscription> wantsHeartbeat = running -> true;
 
     private final FollowFigures figures;
     private final Clock clock;
@@ -293,7 +296,11 @@ final class FollowSession implements SearchSubscriber, ClientMessages.Receiver {
         }
         Subscription running = subscription;
         long silenceMs = onceCaughtUp == null ? heartbeatMs : LEAVING_HEARTBEAT_MS;
-        if (greeted && running != null && nowNs - lastWriteNs >= silenceMs * 1_000_000 && output.writable()) {
+        if (greeted
+                && running != null
+                && nowNs - lastWriteNs >= silenceMs * 1_000_000
+                && output.writable()
+                && wantsHeartbeat.test(running)) {
             Cursor cursor = running.cursor();
             JsonOut json = new JsonOut(768).ascii("{\"type\":\"heartbeat\",\"cursor\":\"" + cursor + "\",\"seam\":");
             json.seam(running.seam()).ascii(",\"live\":\"" + (running.liveLogReachable() ? "ok" : "away") + "\"}");

@@ -4,13 +4,19 @@ import dev.tidemark.edge.Intake;
 import dev.tidemark.http.HttpOptions;
 import io.netty.buffer.ByteBuf;
 import io.netty.channel.ChannelHandlerContext;
+import io.netty.handler.codec.TooLongFrameException;
 import io.netty.handler.codec.http.websocketx.WebSocket13FrameDecoder;
 import io.netty.handler.codec.http.websocketx.WebSocketDecoderConfig;
 import java.util.List;
+import java.util.function.BooleanSupplier;
+import org.jspecify.annotations.Nullable;
 
 /** Decodes WebSocket frames, but only while the client takes what is sent to it. */
 public final class FrameDecoder extends WebSocket13FrameDecoder {
     private final Intake intake;
+    private BooleanSupplier hasRoom = () -> false;
+    private @Nullable LongMessages skipped;
+    private boolean isInFrame;
 
     public FrameDecoder(boolean compression, Intake intake) {
         super(WebSocketDecoderConfig.newBuilder()
@@ -23,10 +29,20 @@ public final class FrameDecoder extends WebSocket13FrameDecoder {
         this.intake = intake;
     }
 
+    /** From now on, skips messages that are too long, and also decodes while there is room for responses. */
+    void tolerate(BooleanSupplier hasRoomForResponses) {
+        hasRoom = hasRoomForResponses;
+        skipped = new LongMessages(HttpOptions.CLIENT_MESSAGE_BYTES_MAX);
+    }
+
     @Override
     protected void decode(ChannelHandlerContext context, ByteBuf in, List<Object> out) throws Exception {
-        if (intake.admitsFrame(in)) {
+        if (intake.admitsFrame(hasRoom.getAsBoolean(), in)
+                && (skipped == null
+                        || isInFrame
+                        || skipped.passes(in, () -> context.fireExceptionCaught(new TooLongFrameException())))) {
             super.decode(context, in, out);
+            isInFrame = out.isEmpty();
         }
     }
 }

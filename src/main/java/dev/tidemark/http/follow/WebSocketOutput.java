@@ -7,6 +7,7 @@ import dev.tidemark.edge.TcpLiveness;
 import dev.tidemark.event.chunk.Slice;
 import dev.tidemark.event.id.Cursor;
 import dev.tidemark.event.id.Problem;
+import dev.tidemark.event.id.StreamName;
 import dev.tidemark.http.HttpOptions;
 import dev.tidemark.http.exchange.ProblemJson;
 import dev.tidemark.http.json.JsonOut;
@@ -19,6 +20,7 @@ import io.netty.handler.codec.http.websocketx.Utf8FrameValidator;
 import io.netty.handler.codec.http.websocketx.WebSocketFrameAggregator;
 import io.netty.handler.codec.http.websocketx.WebSocketFrameDecoder;
 import io.netty.handler.codec.http.websocketx.extensions.WebSocketExtensionDecoder;
+import io.netty.handler.flush.FlushConsolidationHandler;
 import io.vertx.core.buffer.Buffer;
 import io.vertx.core.http.ServerWebSocket;
 import io.vertx.core.internal.http.WebSocketInternal;
@@ -35,8 +37,11 @@ import org.jspecify.annotations.Nullable;
  * answer a ping in time is cut off. But a client that takes events slowly may be far from reading the ping. Then {@link TcpLiveness} alone
  * decides whether the client is there.
  */
-final class WebSocketOutput implements FollowOutput {
+final class WebSocketOutput implements ConnectionOutput {
     private static final int REASON_BYTES_MAX = 123;
+    /** Unsent responses above which the messages on a shared socket aren't read. */
+    private static final int RESPONSE_BYTES_MAX = 256 << 10;
+
     /** Size of the operating system's send buffer. Small, so that a slow client's bytes wait here, and not in front of every ping. */
     private static final int SEND_BUFFER_BYTES = 128 << 10;
 
@@ -49,6 +54,9 @@ final class WebSocketOutput implements FollowOutput {
     private final Intake intake;
 
     private boolean closing;
+    /** Bytes that waited after the last events of a shared socket. */
+    private long eventBytes;
+
     /** Time since when a client that must close has taken nothing. */
     private long stillSinceNs;
     /** Bytes that waited for that client then. */
@@ -92,16 +100,39 @@ final class WebSocketOutput implements FollowOutput {
         channel.pipeline().addBefore(channel.name(), "tidemark", messages);
     }
 
+    /** Prepares for many streams. Their writes share flushes, and the client is heard also while the buffer is full. */
+    void share() {
+        channel.pipeline().addBefore(channel.name(), "flushes", new FlushConsolidationHandler(256, true));
+        channel.pipeline()
+                .get(FrameDecoder.class)
+                .tolerate(() -> waitingBytes()
+                        < Math.max(eventBytes, channel.channel().config().getWriteBufferHighWaterMark())
+                                + RESPONSE_BYTES_MAX);
+    }
+
     // ---- output
 
     @Override
     public void events(List<Slice> events, boolean batch) {
-        boolean compressed = compression && channel.pipeline().get(WebSocketExtensionDecoder.class) != null;
         try {
-            write(encodings.frames(events, batch, compressed, channel.alloc()));
+            write(encodings.frames(events, batch, isCompressed(), channel.alloc()));
         } catch (OutOfMemoryError full) {
             kill();
         }
+    }
+
+    @Override
+    public void eventsOf(StreamName stream, List<Slice> events) {
+        try {
+            write(encodings.namedFrames(stream, events, isCompressed(), channel.alloc()));
+        } catch (OutOfMemoryError full) {
+            kill();
+        }
+        eventBytes = waitingBytes();
+    }
+
+    private boolean isCompressed() {
+        return compression && channel.pipeline().get(WebSocketExtensionDecoder.class) != null;
     }
 
     @Override

@@ -3,11 +3,14 @@ package dev.tidemark.http.json;
 import dev.tidemark.event.chunk.Chunk;
 import dev.tidemark.event.chunk.Slice;
 import dev.tidemark.event.id.Cursor;
+import dev.tidemark.event.id.StreamName;
 import dev.tidemark.http.follow.WebSocketFrames;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufAllocator;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Writes events in the forms of the answers. Each event is copied once from its chunk's slab. JSON arrays and WebSocket frames keep an
@@ -15,7 +18,7 @@ import java.util.List;
  */
 public final class EventWriter {
     private static final byte[] EVENT_HEAD = ascii("{\"type\":\"event\",");
-    private static final byte[] BATCH_HEAD = ascii("{\"type\":\"events\",\"events\":[");
+
     private static final byte[] BATCH_END = ascii("]}");
     private static final byte[] SSE_ID = ascii("id: ");
     private static final byte[] SSE_DATA = ascii("\ndata: ");
@@ -114,22 +117,56 @@ public final class EventWriter {
 
     /** The same as {@link #frames}, with several events in a frame. */
     public static ByteBuf batchFrames(List<Slice> events, ByteBufAllocator allocator) {
-        int bytes = Math.toIntExact(arrayBytes(events));
-        ByteBuf out = allocator.directBuffer(bytes + BATCH_HEAD.length + BATCH_END.length + WebSocketFrames.HEAD_MAX);
-        JsonOut batch = new JsonOut(Math.min(out.capacity(), BATCH_BYTES));
+        return batchFrames(null, events, allocator);
+    }
+
+    /** @param stream is named in each frame; null for none */
+    public static ByteBuf batchFrames(@Nullable StreamName stream, List<Slice> events, ByteBufAllocator allocator) {
+        JsonOut head = batchHead(stream);
+        int bytes = Math.toIntExact(arrayBytes(events)) + head.length() + BATCH_END.length;
+        ByteBuf out = allocator.directBuffer(bytes + WebSocketFrames.HEAD_MAX);
+        batches(head, events, bytes, batch -> {
+            WebSocketFrames.writeTextHead(out, batch.length());
+            out.writeBytes(batch.array(), 0, batch.length());
+        });
+        return out;
+    }
+
+    /** The same messages as Server-Sent Events. */
+    public static JsonOut serverSentBatches(StreamName stream, List<Slice> events) {
+        JsonOut head = batchHead(stream);
+        int bytes = Math.toIntExact(arrayBytes(events)) + 2 * head.length();
+        JsonOut out = new JsonOut(bytes);
+        batches(
+                head,
+                events,
+                bytes,
+                batch -> out.ascii("event: events\ndata: ")
+                        .rawOnOneLine(batch.array(), 0, batch.length())
+                        .ascii("\n\n"));
+        return out;
+    }
+
+    private static JsonOut batchHead(@Nullable StreamName stream) {
+        JsonOut head = new JsonOut(96).ascii("{\"type\":\"events\",");
+        if (stream != null) {
+            head.ascii("\"stream\":").string(stream.value()).comma();
+        }
+        return head.ascii("\"events\":[");
+    }
+
+    private static void batches(JsonOut head, List<Slice> events, int bytes, Consumer<JsonOut> each) {
+        JsonOut batch = new JsonOut(Math.min(bytes, BATCH_BYTES));
         EventIterator run = new EventIterator(events, false);
         while (!run.atEnd()) {
             batch.clear();
-            batch.raw(BATCH_HEAD, 0, BATCH_HEAD.length);
+            batch.value(head);
             do {
-                batch.ascii(batch.length() == BATCH_HEAD.length ? "" : ",");
+                batch.ascii(batch.length() == head.length() ? "" : ",");
                 object(run.chunk(), run.index(), batch);
                 run.advance();
             } while (!run.atEnd() && batch.length() + run.chunk().jsonLength(run.index()) <= BATCH_BYTES);
-            batch.raw(BATCH_END, 0, BATCH_END.length);
-            WebSocketFrames.writeTextHead(out, batch.length());
-            out.writeBytes(batch.array(), 0, batch.length());
+            each.accept(batch.raw(BATCH_END, 0, BATCH_END.length));
         }
-        return out;
     }
 }

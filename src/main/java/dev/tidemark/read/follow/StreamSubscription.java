@@ -24,6 +24,7 @@ import dev.tidemark.stream.StreamSnapshot;
 import io.vertx.core.AsyncResult;
 import io.vertx.core.Future;
 import java.util.List;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -66,6 +67,8 @@ public final class StreamSubscription implements Subscription {
 
     private State state = State.RESOLVING;
     private MergeRead merge;
+    /** The first position of a subscriber that has asked for the earliest event; null for others. */
+    private @Nullable Position earliestAt;
 
     private boolean paused;
     private boolean reading;
@@ -159,6 +162,7 @@ public final class StreamSubscription implements Subscription {
         SubscriptionStart start = found.result();
         merge = new MergeRead(source, start.place(), start.fromEarliest(), Position.MAX);
         delivery.movedTo(merge.cursor());
+        earliestAt = start.fromEarliest() ? merge.cursor() : null;
         enter(State.CATCHING_UP);
         subscriber.hello(source.stream().id(), cursor(), seam());
         Gap gap = start.gap();
@@ -175,27 +179,33 @@ public final class StreamSubscription implements Subscription {
         if (paused || reading || waiting || !subscriber.writable()) {
             return;
         }
-        reading = true;
         ClientMemory memory = source.memory();
         long bytes = source.snapshot().covers(merge.cursor()) ? 0 : memory.pageBytes(pace.batchBytes());
+        Subscriber.Turn turn = bytes == 0 ? Subscriber.Turn.FREE : subscriber.turn();
+        if (turn == null) {
+            return;
+        }
+        reading = true;
         memory.with(
                         new ClientMemory.Demand(MemoryUse.READS, bytes, 0, true),
                         room -> isClosed()
                                 ? Future.<MergePage>failedFuture("the subscriber has gone")
                                 : merge.next(pace.batchEvents(), pace.batchBytes()))
-                .onComplete(next -> guarded(() -> read(next)));
+                .onComplete(next -> guarded(() -> read(next, turn.end())));
     }
 
-    private void read(AsyncResult<MergePage> next) {
+    private void read(AsyncResult<MergePage> next, boolean isInTime) {
         reading = false;
         if (isClosed()) {
             return;
         }
         if (next.failed()) {
             retryOrEnd(ReadProblems.ofSubscription(next.cause()));
-        } else if (paused) {
+        } else if (paused || !isInTime) {
             // A pause may last for ever, so the page is read again afterwards.
-            merge = new MergeRead(source, merge.place(delivery.through()), false, Position.MAX);
+            boolean isAtStart = delivery.through().equals(earliestAt);
+            merge = new MergeRead(source, merge.place(delivery.through()), isAtStart, Position.MAX);
+            run();
         } else {
             give(next.result());
         }

@@ -18,6 +18,7 @@ import java.util.Collections;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.Executors;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Reads the newest N events of a stream, as one snapshot shows them. Events in memory are returned at once. The rest is read downwards from
@@ -110,7 +111,6 @@ public final class TailRead {
                 || cut.end.floors().isEmpty();
         boolean whole = complete
                 && joins
-                && (loss == null || isAbove(loss.through(), events, n))
                 && (n == 0
                         || source.stream()
                                 .lostInMemory(
@@ -120,12 +120,13 @@ public final class TailRead {
                                         Position.MAX)
                                 .isEmpty());
         if (missing == 0 || holdsAll(source, cut)) {
-            return Future.succeededFuture(fitted(source, events, whole, cursor, bytesMax));
+            return Future.succeededFuture(fitted(source, events, whole && isAbove(loss, events, n), cursor, bytesMax));
         }
         Position before = Position.min(cut.floor, cut.end.through()).next();
         ReverseRead below = new ReverseRead(source, before, Position.ZERO, true);
         return further(source, below, events, missing, bytesMax - Slice.jsonBytes(events), whole)
-                .map(deep -> fitted(source, deep.events, deep.complete, cursor, bytesMax));
+                .map(deep ->
+                        fitted(source, deep.events, deep.complete && isAbove(loss, deep.events, n), cursor, bytesMax));
     }
 
     /** True if there are no events below those from memory. */
@@ -136,12 +137,15 @@ public final class TailRead {
                         && !source.mayLackSome());
     }
 
-    /** True if at least {@code n} events lie above a position. */
-    private static boolean isAbove(Position position, List<Slice> events, int n) {
+    /** True if at least {@code n} events lie above a loss, or if there is none. */
+    private static boolean isAbove(@Nullable StartLoss loss, List<Slice> events, int n) {
+        if (loss == null) {
+            return true;
+        }
         int above = 0;
         for (Slice slice : events) {
             for (int i = slice.from(); i < slice.to(); i++) {
-                above += slice.chunk().position(i).isAfter(position) ? 1 : 0;
+                above += slice.chunk().position(i).isAfter(loss.through()) ? 1 : 0;
             }
         }
         return above >= n;

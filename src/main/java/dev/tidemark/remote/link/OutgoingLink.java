@@ -27,7 +27,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class OutgoingLink {
     /** Most calls without an answer. Nearly all of them are long polls, one for each followed stream or member. */
-    static final int CALLS_MAX = 65_536;
+    public static final int CALLS_MAX = 65_536;
 
     /** Most bytes of calls that the other node hasn't taken. */
     private static final long WAITING_BYTES_MAX = 32 << 20;

@@ -100,6 +100,10 @@ public final class ProcessMetrics {
 
     private void followers(Scrape out) {
         out.gauge(
+                "tidemark_subscribers_parked",
+                "Subscriptions on shared connections that wait for a quiet stream",
+                sum(FollowFigures::parked));
+        out.gauge(
                 "tidemark_subscribers_waiting_bytes",
                 "Bytes written for WebSocket subscribers that they haven't taken yet",
                 sum(FollowFigures::waitingBytes));

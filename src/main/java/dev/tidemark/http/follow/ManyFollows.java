@@ -1,0 +1,309 @@
+package dev.tidemark.http.follow;
+
+import dev.tidemark.access.Caller;
+import dev.tidemark.event.filter.Filter;
+import dev.tidemark.event.id.Problem;
+import dev.tidemark.event.id.StreamName;
+import dev.tidemark.http.Parameters;
+import dev.tidemark.http.StreamsBody;
+import dev.tidemark.http.exchange.Exchange;
+import dev.tidemark.http.exchange.ProblemJson;
+import dev.tidemark.http.follow.FollowFigures.Closed;
+import dev.tidemark.http.json.JsonOut;
+import dev.tidemark.read.ConnectionTurns;
+import dev.tidemark.read.ManyReads;
+import dev.tidemark.read.Parking;
+import dev.tidemark.read.SharedSubscription;
+import dev.tidemark.read.SubscribeRequest;
+import dev.tidemark.read.Subscriber;
+import dev.tidemark.read.Subscription;
+import dev.tidemark.runtime.Lease;
+import dev.tidemark.runtime.MemoryUse;
+import dev.tidemark.runtime.VertxLoops;
+import io.vertx.core.internal.ContextInternal;
+import java.util.HashSet;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.Set;
+import java.util.function.BiFunction;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+
+/** One connection to {@code /v1/subscribe}, with a {@link FollowSession} for each of its streams. Used on the connection's event loop. */
+final class ManyFollows implements ClientMessages.Receiver {
+    private static final List<String> SUBSCRIBE =
+            List.of("type", "stream", "after", "tail", "wait", "filter", "view", "slow", "on_gap");
+    private static final int SUBSCRIPTION_BYTES = 2 << 10;
+    /** Heap of a parsed filter, as a multiple of its text. */
+    private static final long FILTER_FACTOR = 16;
+    /** Time for each look for an absent stream, and the most looks at once. */
+    private static final long LOOK_NS = 10_000_000;
+
+    private static final int LOOKS_MAX = 100;
+
+    final ConnectionOutput output;
+    /** Set before the first subscription. */
+    long heartbeatMs;
+
+    private final FollowRoutes routes;
+    private final Exchange exchange;
+    private final ContextInternal context = ContextInternal.current();
+    private final Parking parking;
+    private final ConnectionTurns turns;
+
+    /** Limits count for the first token. */
+    private final String client;
+
+    private final Map<StreamName, FollowSession> sessions = new LinkedHashMap<>();
+    private final Set<StreamName> paused = new HashSet<>();
+    /** The next starts of the sessions that wait for their streams, the longest waiting first. */
+    private final Map<StreamName, Runnable> absent = new LinkedHashMap<>();
+
+    private Caller caller;
+    private long heartbeatNs;
+    private long lookedNs;
+    private boolean isOver;
+
+    ManyFollows(FollowRoutes routes, Exchange exchange, ConnectionOutput output) {
+        this.routes = routes;
+        this.exchange = exchange;
+        this.output = output;
+
+        caller = exchange.caller();
+        client = exchange.client();
+        parking = routes.parking(exchange);
+        turns = new ConnectionTurns(
+                () -> output.writable() && !exchange.outputMemory().isNearlyFull(), VertxLoops.of(context));
+        heartbeatNs = exchange.nowNs();
+        lookedNs = heartbeatNs;
+    }
+
+    // ---- messages
+
+    @Override
+    public boolean obeys(String type, Map<String, @Nullable Object> message) {
+        if (!List.of("subscribe", "unsubscribe", "pause", "resume", "token").contains(type)) {
+            return false;
+        }
+        context.dispatch(() -> obey(type, message));
+        return true;
+    }
+
+    void obey(String type, Map<?, ?> message) {
+        if (!goesOn()) {
+            return;
+        }
+        try {
+            String field = type.equals("token") ? "token" : "stream";
+            if (!(message.get(field) instanceof String text)) {
+                throw Problem.badParameter(field, "'" + type + "' needs the field '" + field + "', a string");
+            }
+            if (!type.equals("subscribe")) {
+                StreamsBody.allow(message, List.of("type", field));
+            }
+            switch (type) {
+                case "subscribe" -> subscribe(text, message);
+                case "unsubscribe" -> unsubscribe(text);
+                case "token" -> renew(text);
+                default -> pause(StreamName.ofUser(text), type.equals("pause"));
+            }
+        } catch (RuntimeException wrong) {
+            output.message("error", ProblemJson.of(wrong).message(null), null);
+        }
+    }
+
+    private void subscribe(String stream, Map<?, ?> message) {
+        StreamName name;
+        try {
+            name = StreamName.ofUser(stream);
+        } catch (Problem illegal) {
+            NamedOutput.write(output, stream, "error", ProblemJson.of(illegal).message(null));
+            return;
+        }
+        if (sessions.containsKey(name)) {
+            throw new Problem(
+                    Problem.Kind.CONFLICT,
+                    "this connection follows stream '" + name
+                            + "' already; unsubscribe first, or use another connection");
+        }
+        NamedOutput named = new NamedOutput(name, output);
+        FollowSession session = new FollowSession(named, routes.figures, exchange.outputMemory(), routes.clock);
+        session.heartbeatMs = heartbeatMs;
+        session.wantsHeartbeat = named::hasNews;
+        try {
+            session.mustStayPermitted(caller, name);
+            start(session, name, Parameters.ofFields(message, SUBSCRIBE));
+        } catch (RuntimeException refused) {
+            session.fail(refused, null);
+        }
+    }
+
+    private void start(FollowSession session, StreamName name, Parameters fields) {
+        SubscribeRequest request = FollowRoutes.request(fields, null);
+        Filter filter = fields.filter();
+        boolean waits = fields.flag("wait", false) && !FollowRoutes.resumes(request);
+        admit(
+                session,
+                name,
+                SUBSCRIPTION_BYTES
+                        + Objects.requireNonNullElse(request.after(), "").length()
+                        + (filter == null ? 0 : FILTER_FACTOR * filter.text().length()));
+        BiFunction<SubscribeRequest, Subscriber, Subscription> ordinary =
+                routes.subscribing(session, exchange, routes.backend.reads(), name, filter);
+        Consumer<SubscribeRequest> subscribe = asked -> {
+            session.start(new SharedSubscription(name, asked, session, ordinary, turns, parking));
+            if (paused.contains(name)) {
+                session.wish(Subscription::pause);
+            }
+        };
+        if (waits) {
+            session.whenAbsent = () -> absent.put(name, () -> subscribe.accept(AwaitedStream.fromFirst(request)));
+        }
+        subscribe.accept(request);
+    }
+
+    private void admit(FollowSession session, StreamName name, long bytes) {
+        if (sessions.size() >= ManyReads.STREAMS_MAX) {
+            throw new Problem(
+                            Problem.Kind.LIMIT_REACHED,
+                            "this connection has " + ManyReads.STREAMS_MAX
+                                    + " subscriptions, and no more are allowed; use another connection")
+                    .with("limit", "subscriptions")
+                    .with("max", ManyReads.STREAMS_MAX);
+        }
+        if (!routes.backend.manyReads().hasRoomToFollow().getAsBoolean()) {
+            throw new Problem(
+                    Problem.Kind.OVERLOADED, "this node follows as many streams as its links allow; use another node");
+        }
+        routes.limits.subscribe(client);
+        Lease room = exchange.peer.intake.clients().lease(MemoryUse.SUBSCRIPTIONS);
+        sessions.put(name, session);
+        session.whenOver = () -> {
+            routes.limits.unsubscribe(client);
+            room.release();
+            sessions.remove(name);
+            paused.remove(name);
+            absent.remove(name);
+        };
+        if (!room.tryHold(bytes)) {
+            throw new Problem(
+                            Problem.Kind.LIMIT_REACHED,
+                            "the memory for clients has no room for more subscriptions; try again, or give the server a larger heap")
+                    .with("limit", "memory");
+        }
+    }
+
+    private void unsubscribe(String stream) {
+        try {
+            Optional.ofNullable(sessions.get(StreamName.ofUser(stream)))
+                    .ifPresent(session -> session.finish(Closed.CLIENT));
+        } catch (Problem illegal) {
+            // The client waits for the response, also if its subscription was refused for this name.
+        }
+        NamedOutput.write(output, stream, "unsubscribed", plain("unsubscribed"));
+    }
+
+    private void pause(StreamName name, boolean pauses) {
+        FollowSession session = sessions.get(name);
+        if (session != null && (pauses ? paused.add(name) : paused.remove(name))) {
+            session.wish(pauses ? Subscription::pause : Subscription::resume);
+        }
+    }
+
+    private void renew(String token) {
+        caller = exchange.caller(token);
+        if (goesOn()) {
+            new LinkedHashMap<>(sessions).forEach((name, session) -> {
+                try {
+                    session.mustStayPermitted(caller, name);
+                } catch (Problem missing) {
+                    session.fail(missing, null);
+                }
+            });
+            output.message("token_accepted", plain("token_accepted"), null);
+        }
+    }
+
+    private static JsonOut plain(String type) {
+        return new JsonOut(32).ascii("{\"type\":\"" + type + "\"}");
+    }
+
+    @Override
+    public String allowed() {
+        return "JSON objects with the type subscribe, unsubscribe, pause, resume or token";
+    }
+
+    @Override
+    public boolean isShared() {
+        return true;
+    }
+
+    @Override
+    public void broken() {
+        finish(Closed.BAD_REQUEST);
+    }
+
+    @Override
+    public void drained() {
+        turns.drained();
+    }
+
+    // ---- time and the end
+
+    void tick(long nowNs) {
+        if (!goesOn()) {
+            return;
+        }
+        List.copyOf(sessions.values()).forEach(session -> session.tick(nowNs));
+        turns.drained();
+        long looks = Math.min(LOOKS_MAX, (nowNs - lookedNs) / LOOK_NS);
+        lookedNs = nowNs;
+        for (StreamName name :
+                absent.keySet().stream().limit(Math.max(0, looks)).toList()) {
+            Objects.requireNonNull(absent.remove(name)).run();
+        }
+        if (sessions.isEmpty() && output instanceof EventStreamOutput response) {
+            finish(Closed.FINISHED);
+            response.end();
+        } else if (nowNs - heartbeatNs >= heartbeatMs * 1_000_000 && output.writable()) {
+            heartbeatNs = nowNs;
+            output.message("heartbeat", plain("heartbeat"), null);
+        }
+    }
+
+    /** Ends the connection if its token isn't valid any more. */
+    private boolean goesOn() {
+        try {
+            caller.mustBeKnown();
+        } catch (Problem invalid) {
+            fail(invalid);
+        }
+        return !isOver;
+    }
+
+    boolean isOver() {
+        return isOver;
+    }
+
+    /** Ends all subscriptions without a word. */
+    void finish(Closed reason) {
+        isOver = true;
+        List.copyOf(sessions.values()).forEach(session -> session.finish(reason));
+    }
+
+    /** Ends the connection, and asks the client to come again. */
+    void end(String why) {
+        fail(new Problem(Problem.Kind.UNAVAILABLE, why + "; reconnect and resume with the cursors"));
+    }
+
+    void fail(Problem why) {
+        if (!isOver) {
+            ProblemJson problem = ProblemJson.of(FollowSession.withHint(why));
+            finish(Closed.of(problem.closeCode()));
+            output.fail(problem, null);
+        }
+    }
+}

@@ -1,0 +1,33 @@
+package dev.tidemark.read;
+
+import dev.tidemark.stream.Streams;
+import io.vertx.core.Future;
+import java.util.List;
+import java.util.function.BooleanSupplier;
+
+/**
+ * The things that reads of many streams need besides {@link Reads}.
+ *
+ * @param idleMs {@code memory.idle_after}
+ * @param hasRoomToFollow false while further subscriptions would crowd appends out of the links between nodes
+ */
+public record ManyReads(Names names, long idleMs, BooleanSupplier hasRoomToFollow) {
+    /** Most streams of a page of tails, and of a connection. */
+    public static final int STREAMS_MAX = 1_000;
+
+    /** Like {@link StreamNames#list}, but goes on without the shards that don't respond. */
+    public interface Names {
+        Future<Listed> list(List<String> prefixes, String after, int limit);
+    }
+
+    public record Listed(List<String> names, List<Integer> missingShards) {}
+
+    /** For the streams of one shard. */
+    public static ManyReads of(Streams streams, long idleMs) {
+        return new ManyReads(
+                (prefixes, after, limit) ->
+                        Future.succeededFuture(new Listed(streams.names(prefixes, after, limit), List.of())),
+                idleMs,
+                () -> true);
+    }
+}

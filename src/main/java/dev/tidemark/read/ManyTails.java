@@ -1,0 +1,186 @@
+package dev.tidemark.read;
+
+import dev.tidemark.event.chunk.Slice;
+import dev.tidemark.event.id.Problem;
+import dev.tidemark.event.id.StreamName;
+import dev.tidemark.runtime.ClientMemory;
+import dev.tidemark.runtime.EventLoop;
+import dev.tidemark.runtime.Lease;
+import dev.tidemark.runtime.MemoryUse;
+import io.vertx.core.Future;
+import io.vertx.core.Promise;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.function.Predicate;
+
+/**
+ * Reads one page of tails. Short tails are read side by side. A long one is read when all entries before it are there, so a page holds at most
+ * one beyond its size. On the caller's event loop.
+ */
+public final class ManyTails {
+    public static final int N_MAX = 1_000;
+
+    private static final long PAGE_BYTES = 4 << 20;
+    private static final int READS_MAX = 32;
+    private static final long SHORT_BYTES = PAGE_BYTES / READS_MAX;
+
+    /** A read that outlasts a whole beat leaves its place to the next one, so that an unreachable shard holds up no other. */
+    private static final long BEAT_MS = 250;
+
+    private static final int PAGE_BEATS = 20;
+    /** A read that is this old at the page's end has failed. A younger one is left to the next page. */
+    private static final int READ_BEATS = 10;
+
+    /**
+     * @param names sorted, each once
+     * @param cursors the places from which unread events are counted
+     * @param bytesMax as for {@link Reads#tail}
+     * @param mayRead other streams look absent
+     */
+    public record Query(
+            List<StreamName> names,
+            Map<StreamName, String> cursors,
+            int n,
+            View view,
+            long bytesMax,
+            Predicate<StreamName> mayRead) {}
+
+    private final Reads reads;
+    private final Query query;
+    private final ClientMemory memory;
+    private final Lease held;
+    private final EventLoop loop;
+    private final Promise<List<TailEntry>> result = Promise.promise();
+    private final List<TailEntry> page = new ArrayList<>();
+    /** The entries that wait for an earlier one, by their numbers. */
+    private final Map<Integer, TailEntry> early = new HashMap<>();
+    /** The beat in which each read under way began. */
+    private final Map<Integer, Integer> underWay = new HashMap<>();
+
+    private int begun;
+    private int beats;
+    private long pageBytes;
+    private long allBytes;
+    private boolean isStepDue;
+    private Runnable cancelBeat = () -> {};
+
+    public ManyTails(Reads reads, Query query, ClientMemory memory, EventLoop loop) {
+        this.reads = reads;
+        this.query = query;
+        this.memory = memory;
+        this.loop = loop;
+        held = memory.lease(MemoryUse.TAILS);
+    }
+
+    /** The entries of the first names, at least one. The result's handler must count the memory that it keeps. */
+    public Future<List<TailEntry>> read() {
+        cancelBeat = loop.schedule(BEAT_MS, this::beat);
+        stepSoon();
+        return held.until(result.future());
+    }
+
+    private boolean isOver() {
+        return result.future().isComplete();
+    }
+
+    private void beat() {
+        if (!isOver()) {
+            beats++;
+            cancelBeat = loop.schedule(BEAT_MS, this::beat);
+            stepSoon();
+        }
+    }
+
+    private void stepSoon() {
+        if (!isStepDue) {
+            isStepDue = true;
+            loop.postInTurn(this::step);
+        }
+    }
+
+    private void step() {
+        isStepDue = false;
+        if (isOver()) {
+            return;
+        }
+        boolean hasSpare = memory.hasSpare();
+        extendPage(hasSpare);
+        boolean isStuck = underWay.values().stream().noneMatch(this::isRecent);
+        boolean isEnough = pageBytes >= PAGE_BYTES || beats >= PAGE_BEATS || (!hasSpare && isStuck);
+        if (page.size() == query.names.size() || (isEnough && !page.isEmpty())) {
+            cancelBeat.run();
+            result.complete(List.copyOf(page));
+            page.clear();
+            early.clear();
+            return;
+        }
+        if (page.size() < begun && !underWay.containsKey(page.size())) {
+            peek(page.size(), query.bytesMax);
+        }
+        long free =
+                READS_MAX - underWay.values().stream().filter(this::isRecent).count();
+        while (free-- > 0 && begun < query.names.size() && allBytes < PAGE_BYTES && (hasSpare || begun == 0)) {
+            peek(begun++, Math.min(SHORT_BYTES, query.bytesMax));
+        }
+    }
+
+    private boolean isRecent(int beat) {
+        return beats - beat < 2;
+    }
+
+    private void extendPage(boolean hasSpare) {
+        while (pageBytes < PAGE_BYTES) {
+            int next = page.size();
+            TailEntry entry = early.remove(next);
+            if (entry == null) {
+                if (!hasSpare || beats < PAGE_BEATS || beats - underWay.getOrDefault(next, beats) < READ_BEATS) {
+                    return;
+                }
+                StreamName name = query.names.get(next);
+                entry = TailEntry.failed(
+                        name,
+                        new Problem(
+                                Problem.Kind.UNAVAILABLE, "stream '" + name + "' can't be read in time; try again"));
+            }
+            page.add(entry);
+            pageBytes += entry.jsonBytes();
+        }
+    }
+
+    private void peek(int number, long bytesMax) {
+        StreamName name = query.names.get(number);
+        underWay.put(number, beats);
+        Future.succeededFuture()
+                .compose(now -> query.mayRead.test(name)
+                        ? reads.peek(name, query.n, query.view, bytesMax)
+                        : Future.failedFuture(Problem.noStream(name)))
+                .onComplete(
+                        tail -> found(number, tail, bytesMax),
+                        failure -> ended(number, TailEntry.failed(name, failure)));
+    }
+
+    private void found(int number, TailAnswer tail, long bytesMax) {
+        boolean mayBeCut = bytesMax < query.bytesMax && !tail.complete() && Slice.count(tail.events()) < query.n;
+        if (isOver() || mayBeCut) {
+            underWay.remove(number);
+            stepSoon();
+            return;
+        }
+        StreamName name = query.names.get(number);
+        // Room for the events, and for their copy in the response.
+        held.hold(held.bytes() + 3 * Slice.jsonBytes(tail.events()));
+        TailEntry.of(reads, tail, query, query.cursors.get(name))
+                .onComplete(entry -> ended(number, entry), failure -> ended(number, TailEntry.failed(name, failure)));
+    }
+
+    private void ended(int number, TailEntry entry) {
+        if (!isOver()) {
+            underWay.remove(number);
+            early.put(number, entry);
+            allBytes += entry.jsonBytes();
+            stepSoon();
+        }
+    }
+}

@@ -1,0 +1,72 @@
+package dev.tidemark.read;
+
+import dev.tidemark.event.id.Cursor;
+import dev.tidemark.event.id.StreamName;
+import dev.tidemark.runtime.ClientMemory;
+import dev.tidemark.runtime.EventLoop;
+import dev.tidemark.runtime.Lease;
+import dev.tidemark.runtime.MemoryUse;
+import java.util.HashMap;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+
+/** The parked subscriptions of one event loop. Those at the same cursor share a call of {@link Reads#await}. */
+public final class Parking {
+    /** Length of one call. A change that no keeper reports, such as an unreachable Redis, is noticed within this time. */
+    private static final long POLL_MS = 20_000;
+    /** Heap of a call, which may outlast its subscriptions. */
+    private static final int CALL_BYTES = 1 << 10;
+
+    private record Place(StreamName name, Cursor cursor) {}
+
+    final Reads reads;
+    final long idleMs;
+    final EventLoop loop;
+    private final ClientMemory memory;
+    private final Map<Place, Set<Runnable>> waiting = new HashMap<>();
+
+    /** @param idleMs time without an event after which a subscription parks */
+    public Parking(Reads reads, long idleMs, ClientMemory memory, EventLoop loop) {
+        this.reads = reads;
+        this.idleMs = idleMs;
+        this.memory = memory;
+        this.loop = loop;
+    }
+
+    /** Number of parked subscriptions. */
+    public int count() {
+        return waiting.values().stream().mapToInt(Set::size).sum();
+    }
+
+    /** Runs {@code wake} once, when a subscription from the cursor may have something to deliver. The result cancels that. */
+    Runnable park(StreamName name, Cursor cursor, Runnable wake) {
+        Set<Runnable> all = waiting.computeIfAbsent(new Place(name, cursor), place -> {
+            loop.post(() -> poll(place));
+            return new LinkedHashSet<>();
+        });
+        all.add(wake);
+        return () -> all.remove(wake);
+    }
+
+    private void poll(Place place) {
+        Set<Runnable> all = Objects.requireNonNull(waiting.get(place));
+        if (all.isEmpty()) {
+            waiting.remove(place);
+            return;
+        }
+        Lease call = memory.lease(MemoryUse.SUBSCRIPTIONS);
+        call.hold(CALL_BYTES);
+        reads.await(place.name, place.cursor, POLL_MS).otherwise(Quiet.NO).onSuccess(quiet -> {
+            call.release();
+            if (quiet.seam() == null) {
+                waiting.remove(place);
+                List.copyOf(all).forEach(Runnable::run);
+            } else {
+                poll(place);
+            }
+        });
+    }
+}

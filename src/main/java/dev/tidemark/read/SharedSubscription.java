@@ -1,0 +1,269 @@
+package dev.tidemark.read;
+
+import dev.tidemark.event.chunk.Slice;
+import dev.tidemark.event.id.Cursor;
+import dev.tidemark.event.id.Gap;
+import dev.tidemark.event.id.Position;
+import dev.tidemark.event.id.Problem;
+import dev.tidemark.event.id.StreamId;
+import dev.tidemark.event.id.StreamName;
+import dev.tidemark.read.follow.SubscriptionStart;
+import java.util.List;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.function.BiFunction;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * One of many subscriptions on a connection. It takes {@link ConnectionTurns} with the others, and parks while its stream is quiet, so that the stream
+ * can become idle. The subscriber notices neither.
+ *
+ * <pre>
+ *   QUEUED ──a turn──> STARTING ──hello──> RUNNING
+ *     ^                   │ at an idle end    │ no event for a while
+ *     '─────news────── PARKED <───────────────'
+ * </pre>
+ *
+ * On the connection's event loop.
+ */
+public final class SharedSubscription implements Subscription, Subscriber {
+    /** Looks at the cursor within {@link Parking#idleMs}. */
+    private static final int LOOKS = 4;
+
+    private enum State {
+        QUEUED,
+        STARTING,
+        RUNNING,
+        PARKED,
+        CLOSED
+    }
+
+    private final StreamName name;
+    private final Subscriber subscriber;
+    private final BiFunction<SubscribeRequest, Subscriber, Subscription> subscribe;
+    private final ConnectionTurns turns;
+    private final Parking parking;
+
+    private State state = State.QUEUED;
+    /** Ends the turn, the timer or the wait of the present state. */
+    private Runnable leave = () -> {};
+
+    private SubscribeRequest request;
+    private @Nullable Subscription running;
+    /** The stream as the subscriber knows it; null before the hello. */
+    private @Nullable StreamId greeted;
+
+    private Cursor parkedAt = NOWHERE;
+    private Seam parkedSeam = Seam.UNKNOWN;
+    private boolean isCaughtUp;
+    private boolean isPaused;
+
+    /** @param subscribe starts an ordinary subscription to the stream */
+    public SharedSubscription(
+            StreamName name,
+            SubscribeRequest request,
+            Subscriber subscriber,
+            BiFunction<SubscribeRequest, Subscriber, Subscription> subscribe,
+            ConnectionTurns turns,
+            Parking parking) {
+        this.name = name;
+        this.request = request;
+        this.subscriber = subscriber;
+        this.subscribe = subscribe;
+        this.turns = turns;
+        this.parking = parking;
+        parking.loop.post(this::drained);
+    }
+
+    private void enter(State next) {
+        leave.run();
+        leave = () -> {};
+        state = next;
+        if (running != null && next != State.RUNNING) {
+            running.close();
+            running = null;
+        }
+    }
+
+    // ---- starts
+
+    private void start(Turn turn) {
+        enter(State.STARTING);
+        leave = () -> {
+            var unused = turn.end();
+        };
+        String after = Objects.requireNonNullElse(request.after(), SubscriptionStart.LATEST);
+        Cursor cursor = Cursor.parseOrNull(after);
+        if (greeted != null || request.tail() > 0 || (cursor == null && !after.equals(SubscriptionStart.LATEST))) {
+            subscribe();
+        } else {
+            parking.reads.await(name, cursor, 0).otherwise(Quiet.NO).onSuccess(this::begin);
+        }
+    }
+
+    private void begin(Quiet quiet) {
+        Seam seam = quiet.seam();
+        if (state != State.STARTING) {
+            return;
+        }
+        if (seam == null || !quiet.isIdle()) {
+            subscribe();
+            return;
+        }
+        park(new Cursor(seam.generation(), seam.tail()), seam);
+        greet(new StreamId(name, seam.generation()), parkedAt, seam);
+        caughtUp(parkedAt);
+    }
+
+    private void subscribe() {
+        running = subscribe.apply(request, this);
+        if (isPaused) {
+            running.pause();
+        }
+    }
+
+    @Override
+    public void hello(StreamId stream, Cursor cursor, Seam seam) {
+        enter(State.RUNNING);
+        watch(cursor, 1);
+        greet(stream, cursor, seam);
+    }
+
+    private void greet(StreamId stream, Cursor cursor, Seam seam) {
+        if (!stream.equals(greeted)) {
+            greeted = stream;
+            isCaughtUp = false;
+            subscriber.hello(stream, cursor, seam);
+        }
+    }
+
+    // ---- parking
+
+    /** Goes by the cursor, which events also move that a filter leaves out. */
+    private void watch(Cursor seen, int look) {
+        leave = parking.loop.schedule(Math.max(1, parking.idleMs / LOOKS), () -> {
+            if (state != State.RUNNING) {
+                return;
+            }
+            boolean isStill = isStillAt(seen);
+            watch(cursor(), isStill ? look % LOOKS + 1 : 1);
+            if (isStill && look == LOOKS) {
+                parking.reads.await(name, seen, 0).onSuccess(quiet -> {
+                    if (quiet.seam() != null && isStillAt(seen)) {
+                        park(seen, quiet.seam());
+                    }
+                });
+            }
+        });
+    }
+
+    private boolean isStillAt(Cursor seen) {
+        return state == State.RUNNING && isCaughtUp && cursor().equals(seen);
+    }
+
+    private void park(Cursor at, Seam seam) {
+        enter(State.PARKED);
+        parkedAt = at;
+        parkedSeam = seam;
+        request = new SubscribeRequest(at.toString(), -1, request.view(), request.closeOnGap(), request.slow());
+        leave = parking.park(name, at, () -> {
+            if (state == State.PARKED) {
+                enter(State.QUEUED);
+                drained();
+            }
+        });
+    }
+
+    // ---- calls from the ordinary subscription
+
+    @Override
+    public void events(List<Slice> events) {
+        turns.wrote();
+        subscriber.events(events);
+    }
+
+    @Override
+    public void caughtUp(Cursor cursor) {
+        if (!isCaughtUp && state != State.CLOSED) {
+            isCaughtUp = true;
+            subscriber.caughtUp(cursor);
+        }
+    }
+
+    @Override
+    public void fellBehind(Cursor cursor) {
+        isCaughtUp = false;
+        subscriber.fellBehind(cursor);
+    }
+
+    @Override
+    public void sealed(Position through) {
+        subscriber.sealed(through);
+    }
+
+    @Override
+    public void gap(Gap gap, Position earliest) {
+        subscriber.gap(gap, earliest);
+    }
+
+    @Override
+    public void closed(Problem problem, Cursor cursor) {
+        Cursor reached = state == State.RUNNING ? cursor : parkedAt;
+        close();
+        subscriber.closed(problem, reached);
+    }
+
+    @Override
+    public boolean writable() {
+        return turns.mayWrite(this) && subscriber.writable();
+    }
+
+    @Override
+    public @Nullable Turn turn() {
+        return turns.toRead(this, cursor().equals(parkedAt));
+    }
+
+    // ---- calls from the subscriber
+
+    @Override
+    public void drained() {
+        if (state == State.QUEUED) {
+            Optional.ofNullable(turns.toStart(this, greeted != null)).ifPresent(this::start);
+        } else if (state == State.RUNNING && running != null) {
+            running.drained();
+        }
+    }
+
+    @Override
+    public void pause() {
+        isPaused = true;
+        Optional.ofNullable(running).ifPresent(Subscription::pause);
+    }
+
+    @Override
+    public void resume() {
+        isPaused = false;
+        Optional.ofNullable(running).ifPresent(Subscription::resume);
+    }
+
+    @Override
+    public Cursor cursor() {
+        return state == State.RUNNING && running != null ? running.cursor() : parkedAt;
+    }
+
+    @Override
+    public Seam seam() {
+        return state == State.RUNNING && running != null ? running.seam() : parkedSeam;
+    }
+
+    @Override
+    public boolean liveLogReachable() {
+        return state != State.RUNNING || running == null || running.liveLogReachable();
+    }
+
+    @Override
+    public void close() {
+        turns.leave(this);
+        enter(State.CLOSED);
+    }
+}

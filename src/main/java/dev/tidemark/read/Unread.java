@@ -1,0 +1,45 @@
+package dev.tidemark.read;
+
+import dev.tidemark.event.chunk.Slice;
+import dev.tidemark.event.id.Gap;
+import dev.tidemark.event.id.Position;
+import dev.tidemark.event.id.StreamName;
+import io.vertx.core.Future;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The number of events after a reader's cursor.
+ *
+ * @param count at most {@link #MAX}
+ * @param complete false if events are missing among them, or can't be read now
+ */
+public record Unread(int count, boolean complete) {
+    public static final int MAX = 1_000;
+    static final Unread NONE = new Unread(0, true);
+
+    private static final int PAGE_BYTES = 256 << 10;
+
+    /** See {@link Reads#unread}. Opens the stream. */
+    public static Future<Unread> read(
+            Reads reads, StreamName name, @Nullable String after, Position through, View view) {
+        return reads.scan(name, new ReadRequest(after, null, null, null, MAX, false, view, true))
+                .compose(scan -> NONE.and(scan, through, after == null));
+    }
+
+    /** @param fromEarliest true if events that retention has removed aren't missed */
+    Future<Unread> and(Reads.Scan scan, Position through, boolean fromEarliest) {
+        return scan.next(MAX - count, PAGE_BYTES).compose(page -> {
+            int sum = count;
+            for (Slice slice : page.events()) {
+                for (int i = slice.from(); i < slice.to(); i++) {
+                    sum += slice.chunk().position(i).isAfter(through) ? 0 : 1;
+                }
+            }
+            boolean isWhole = page.gaps().stream().allMatch(gap -> fromEarliest && gap.reason() == Gap.Reason.EXPIRED);
+            Unread all = new Unread(sum, complete && page.complete() && isWhole);
+            return page.end() || sum >= MAX || !page.complete()
+                    ? Future.succeededFuture(all)
+                    : all.and(scan, through, fromEarliest);
+        });
+    }
+}
