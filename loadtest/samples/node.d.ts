@@ -1,4 +1,4 @@
-// The parts of Node that fetch.mjs uses.
+// The parts of Node that the scripts of the load tests use.
 declare module "node:child_process" {
   export function execFileSync(
     program: string,
@@ -9,8 +9,15 @@ declare module "node:child_process" {
 declare module "node:fs" {
   export function mkdirSync(path: string, options: { recursive: boolean }): void
   export function mkdtempSync(prefix: string): string
+  export function readFileSync(path: string, encoding: "utf8"): string
   export function rmSync(path: string, options: { recursive: boolean }): void
   export function writeFileSync(path: string, text: string): void
+}
+declare module "node:module" {
+  export function createRequire(from: URL): (name: string) => any
+}
+declare module "node:readline" {
+  export function createInterface(options: { input: unknown }): AsyncIterable<string>
 }
 declare module "node:os" {
   export function tmpdir(): string
@@ -20,5 +27,7 @@ declare module "node:path" {
 }
 declare module "node:process" {
   export const argv: string[]
+  export const stdin: unknown
+  export const version: string
   export function exit(code: number): never
 }

@@ -255,7 +255,7 @@ class JavaScriptIT {
     void theRepositoryAndTheReleaseInstallAsDependencies() throws Exception {
         String install = """
                 top=$PWD && packaging/npm-package "$1/release" && cd "$1" && echo '{}' >package.json &&
-                "$2" install --silent --offline --install-links --cache cache "cloned@file:$top" ./release/*.tgz && echo installed
+                "$2" install --silent --offline --no-audit --no-update-notifier --install-links --cache cache "cloned@file:$top" ./release/*.tgz && echo installed
                 """;
         try (LineProgram npm = new LineProgram("bash", "-c", install, "-", dir.toString(), Program.NPM.path())) {
             npm.awaitEnd();

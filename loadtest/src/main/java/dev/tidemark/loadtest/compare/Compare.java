@@ -83,6 +83,7 @@ public final class Compare {
             case "cluster" -> finish(new ClusterRun(options).run("## Cluster\n\n" + head));
             case "filters" -> finish(new FilterRun(options).run("## Filters\n\n" + head));
             case "groups" -> finish(new GroupRun(options).run("## Consumer groups\n\n" + head));
+            case "clients" -> finish("## Calls through the clients\n\n" + head + "\n" + ClientsRun.run(options));
             case "keys" -> finish("## Order by key\n\n" + head + "\n" + new KeyRates(options).run());
             case "many" -> finish(new ManyRun(options).run("## Very many streams\n\n" + head));
             case "fleet" -> fleet(head);

@@ -37,6 +37,7 @@ import java.util.stream.IntStream;
  * @param part what is run: {@code comparison}, or another of {@link ResultsFile#PARTS}
  * @param streams how many streams lie on disk when starts are measured
  * @param streamCounts numbers of streams that appends go to; at most 100,000
+ * @param clientRows what {@code --clients} measures
  * @param busy what else {@code --streams} measures
  * @param fleet what {@code --fleet} measures
  * @param sustainedSeconds length of the sustained run into the archive, or of a turn of Tidemark with busy streams
@@ -63,6 +64,7 @@ record CompareOptions(
         String part,
         int streams,
         List<Integer> streamCounts,
+        List<String> clientRows,
         Busy busy,
         Fleet fleet,
         int sustainedSeconds,
@@ -115,6 +117,7 @@ record CompareOptions(
         defaults.put("results", "loadtest/RESULTS.md");
         defaults.put("streams", "1000");
         defaults.put("stream-counts", "1,100,1000,10000");
+        defaults.put("rows", "java,js,python");
         defaults.put("shapes", String.join(",", StreamsRun.SHAPES));
         defaults.put("batches", "1,10,100");
         defaults.put("partitions", "1,4,16");
@@ -176,6 +179,9 @@ record CompareOptions(
                                      idle: heap and CPU of a fifth of --streams, each with a folder and a group
                 --period 30          seconds between two events of a stream in endure
                 --young-bytes 4KiB   archive.young_bytes in endure
+              --clients              ordinary calls in three languages, beside Redis's clients and those in the checkout of --old;
+                                     --rounds is 2, --seconds 1, --jit 3
+                --rows java,js,python  languages, or rows such as java-send: one, callers, streams, tail, send, workers
               --protocol             the Durable Streams protocol beside its server for Node: appends, catch-up reads, SSE; --seconds is 2
               --many                 young streams: new ones a second beside folders, NATS and Durable Streams, the costs of --streams 1000000
                                      idle ones; --seconds is 2, --payloads flights
@@ -199,6 +205,9 @@ record CompareOptions(
         }
         if (List.of(arguments).contains("--protocol")) {
             values.putAll(Map.of("seconds", "2", "warm-up", "1", "payloads", "quakes"));
+        }
+        if (List.of(arguments).contains("--clients")) {
+            values.putAll(Map.of("rounds", "2", "seconds", "1", "warm-up", "1", "jit", "3", "payloads", "quakes"));
         }
         if (List.of(arguments).contains("--keys")) {
             values.put("seconds", "2");
@@ -288,6 +297,7 @@ record CompareOptions(
                 part,
                 atLeastOne(values, "streams"),
                 numbers(values, "stream-counts", STREAMS_MAX),
+                words(values, "rows", ClientsRun.CHOICES),
                 new Busy(
                         words(values, "shapes", StreamsRun.SHAPES),
                         numbers(values, "batches", Events.BATCH_MAX),
