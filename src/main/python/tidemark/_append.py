@@ -51,7 +51,19 @@ _PLAIN = Terms()
 class Append:
     """Its values are encoded at once, so that the caller may change them afterwards."""
 
-    __slots__ = ("body", "called_s", "count", "media_type", "outcome", "path", "stream", "terms", "warnings", "weight")
+    __slots__ = (
+        "awaited",
+        "body",
+        "called_s",
+        "count",
+        "media_type",
+        "outcome",
+        "path",
+        "stream",
+        "terms",
+        "warnings",
+        "weight",
+    )
 
     outcome: Outcome
 
@@ -66,6 +78,7 @@ class Append:
         self.media_type, self.body = encode(values, options.get("content_type"), stream)
         self.weight = len(self.body) + CALL_OVERHEAD_BYTES
         self.called_s = time.monotonic()
+        self.awaited = False
         self.warnings: list[str] | None = None
         """A caller that blocks puts a list here, and logs its entries when nobody waits for that caller any more."""
 

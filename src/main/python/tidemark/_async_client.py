@@ -129,14 +129,13 @@ class AsyncClient:
         await self.aclose()
 
 
-def _in_turn(begin: Callable[[], Awaitable[T]]) -> Coroutine[Any, Any, T]:
+def _in_turn(begin: Callable[[], Callable[[], Awaitable[T]]]) -> Coroutine[Any, Any, T]:
     """Takes a place in the order now, if a loop runs. A plain coroutine would take it only when its task starts."""
     try:
         asyncio.get_running_loop()
     except RuntimeError:
-        return _stored(begin)
-    outcome = begin()
-    return _stored(lambda: outcome)
+        return _stored(lambda: begin()())
+    return _stored(begin())
 
 
 async def _stored(outcome: Callable[[], Awaitable[T]]) -> T:

@@ -93,6 +93,15 @@ class Batch:
     def is_given_up(self) -> bool:
         return all(call.outcome.done() for call in self.calls)
 
+    def shed(self) -> list[Append]:
+        """Removes the calls that have ended, unless a try may have stored them: they may have reported "no"."""
+        ended = [] if self.in_doubt else [call for call in self.calls if call.outcome.done()]
+        if ended:
+            self.calls = [call for call in self.calls if not call.outcome.done()]
+            self.body = b"\n".join([call.body for call in self.calls])
+            self._epoch = next(self._producer.epochs)
+        return ended
+
     def request(self, watch: Watch) -> Request:
         """The request on the stream's own route. Raises if none may be sent."""
         first = self.calls[0]

@@ -6,6 +6,7 @@ import time
 from collections.abc import Awaitable, Callable
 from contextlib import suppress
 from contextvars import ContextVar
+from functools import partial
 from typing import TypeVar
 
 from ._endpoint import Endpoint, checked_token
@@ -116,12 +117,8 @@ class Connection:
     async def call(self, method: str, path: str, json: Json | None = None, **params: object) -> Json:
         """Makes a short request that is safe to repeat."""
         watch = Watch(self.endpoint.timeout)
-
-        async def attempt() -> Json:
-            async with self._slots:
-                return await self.once(method, target_of(path, params), watch, json)
-
-        return await self.retry(attempt, self.endpoint.retry_for, watch)
+        attempt = partial(self.once, method, target_of(path, params), watch, json)
+        return await self.retry(lambda: self._slots.run(attempt), self.endpoint.retry_for, watch)
 
     async def once(
         self, method: str, target: str, watch: Watch, json: Json | None = None, silence_s: float = SILENCE_S
@@ -175,8 +172,9 @@ class Connection:
             return None
         if renewing.get() is endpoint:
             raise TidemarkError("the token function has called its own client; a log handler can use send instead")
-        async with self._renewal:
-            if endpoint.token == refused:
+
+        async def renew() -> str | None:
+            if endpoint.renew and endpoint.token == refused:
                 before = renewing.set(endpoint)
                 try:
                     token = await self.runtime.token_from(endpoint.renew, watch)
@@ -188,6 +186,8 @@ class Connection:
                     renewing.reset(before)
                 endpoint.token = checked_token(token)
             return endpoint.token
+
+        return await self._renewal.run(renew)
 
     async def _refusal(self, response: Response) -> TidemarkError:
         problem: Json = {}

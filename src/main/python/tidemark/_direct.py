@@ -5,10 +5,12 @@ import io
 import select
 import socket
 import time
+import traceback
 from collections import deque
 from collections.abc import Callable
 from contextlib import suppress
-from typing import Any
+from types import FrameType
+from typing import Any, NoReturn
 
 from ._endpoint import Endpoint
 from ._runtime import CONNECT_S, POLL_S, Broken, Request
@@ -16,6 +18,23 @@ from ._runtime import CONNECT_S, POLL_S, Broken, Request
 IDLE_S_MAX = 5.0
 CHUNK_BYTES = 64 << 10
 _FAILURES = (OSError, http.client.HTTPException)
+
+
+def _is_programs(error: BaseException) -> bool:
+    """True for the TimeoutError of a program's own alarm, which its signal handler raises within our wait."""
+    if not isinstance(error, TimeoutError) or error.errno:
+        return False
+    *_, (origin, _line) = traceback.walk_tb(error.__traceback__)
+    # A signal handler gets the frame that it has interrupted, perhaps within *args.
+    values = [*origin.f_locals.values()]
+    values += [item for value in values if type(value) is tuple for item in value]
+    return not str(error).endswith("timed out") or any(isinstance(value, FrameType) for value in values)
+
+
+def _fail(cause: BaseException, sent: bool) -> NoReturn:
+    if _is_programs(cause):
+        raise cause
+    raise Broken(cause, sent) from cause
 
 
 class DirectTransport:
@@ -33,7 +52,7 @@ class DirectTransport:
         except BaseException as cause:
             line.hang_up()
             if isinstance(cause, _FAILURES):
-                raise Broken(cause, sent=True) from cause
+                _fail(cause, sent=True)
             raise
 
     async def close(self) -> None:
@@ -66,7 +85,7 @@ class DirectTransport:
                 endpoint.tls.set_alpn_protocols(["http/1.1"])
                 peer = endpoint.tls.wrap_socket(peer, server_hostname=endpoint.host)
         except OSError as cause:
-            raise Broken(cause, sent=False) from cause
+            _fail(cause, sent=False)
         peer.settimeout(POLL_S)
         return _Line(peer, endpoint)
 
@@ -101,7 +120,9 @@ class _Line:
     def hang_up(self) -> None:
         self._peer.close()
 
-    __del__ = hang_up
+    def __del__(self) -> None:
+        with suppress(AttributeError):
+            self._peer.close()
 
 
 class _WatchedSocket(io.RawIOBase):
@@ -134,7 +155,7 @@ class _WatchedSocket(io.RawIOBase):
                 return step(buffer)
             except TimeoutError as error:
                 now_s = time.monotonic()
-                if error.errno or now_s - began_s > self._request.silence_s:
+                if error.errno or now_s - began_s > self._request.silence_s or _is_programs(error):
                     raise
 
 
@@ -178,7 +199,7 @@ class _Response:
         try:
             body = self._response.read()
         except _FAILURES as cause:
-            raise Broken(cause, sent=True) from cause
+            _fail(cause, sent=True)
         self._whole = True
         return body
 
@@ -186,7 +207,7 @@ class _Response:
         try:
             return self._response.read1(CHUNK_BYTES)
         except _FAILURES as cause:
-            raise Broken(cause, sent=True) from cause
+            _fail(cause, sent=True)
 
     async def close(self) -> None:
         if self._whole and not self._response.will_close:

@@ -4,7 +4,7 @@ import asyncio
 import os
 import threading
 import weakref
-from collections.abc import AsyncGenerator, Awaitable
+from collections.abc import AsyncGenerator, Awaitable, Callable
 from contextlib import suppress
 
 from ._append import Append
@@ -27,13 +27,19 @@ class LoopSession(Session):
         self.readers: weakref.WeakSet[asyncio.Task[None]] = weakref.WeakSet()
         self._many_tasks: set[asyncio.Task[dict[str, Appended]]] = set()
 
-    def append(self, call: Append) -> Awaitable[Appended]:
+    def append(self, call: Append) -> Callable[[], Awaitable[Appended]]:
+        """Takes a place in the order. The result begins the wait."""
         outcome: asyncio.Future[Appended] = self.loop.create_future()
         call.outcome = outcome
         self.writer.add(call)
-        return outcome
 
-    def append_many(self, parts: Parts) -> Awaitable[dict[str, Appended]]:
+        def wait() -> Awaitable[Appended]:
+            call.awaited = True
+            return outcome
+
+        return wait
+
+    def append_many(self, parts: Parts) -> Callable[[], Awaitable[dict[str, Appended]]]:
         def ended(task: asyncio.Task[dict[str, Appended]]) -> None:
             self._many_tasks.discard(task)
             self.many.release(parts)
@@ -44,7 +50,7 @@ class LoopSession(Session):
         task = asyncio.create_task(self.many.settle(parts))
         self._many_tasks.add(task)
         task.add_done_callback(ended)
-        return task
+        return lambda: task
 
     def is_at_rest(self) -> bool:
         return self.writer.is_idle() and not self.many.calls

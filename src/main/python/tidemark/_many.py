@@ -132,36 +132,36 @@ class ManyWriter:
         self._waiting_bytes += parts.weight
 
     def release(self, parts: Parts) -> None:
-        if parts in self.calls:
-            self.calls.remove(parts)
-            self._waiting_bytes = self._waiting_bytes - parts.weight if self.calls else 0
+        self.calls.remove(parts)
+        self._waiting_bytes -= parts.weight
 
     async def store(self, parts: Parts) -> dict[str, Appended]:
         try:
-            self.admit(parts)
+            self.calls.add(parts)  # A caller that blocks has only this call, so it needs no budget.
             return await self.settle(parts)
         finally:
-            self.release(parts)
+            self.calls.discard(parts)
 
     async def settle(self, parts: Parts) -> dict[str, Appended]:
         """Sends a call that was admitted."""
-        endpoint = self._connection.endpoint
-        watch = Watch(endpoint.timeout)
-        async with self._turn:
-            if watch.left_s() <= 0:
-                parts.fail(Unavailable(f"the timeout of {endpoint.timeout} s is over"))
-                return parts.result()
-            identity = self.producer.headers(next(self.producer.epochs))
-            # An outage counts against all calls that wait, but a long queue doesn't.
-            waited_s = time.monotonic() - max(parts.called_s, self._stored_s)
-            backoff = Backoff(self._connection, endpoint.retry_for - waited_s)
-            try:
-                while error := await self._try(parts, identity, watch):
-                    await backoff.pause(error, watch)
-                self._stored_s = time.monotonic()
-            except TidemarkError:
-                pass  # The parts have their errors.
+        watch = Watch(self._connection.endpoint.timeout)
+        await self._turn.run(lambda: self._send(parts, watch))
         return parts.result()
+
+    async def _send(self, parts: Parts, watch: Watch) -> None:
+        endpoint = self._connection.endpoint
+        if watch.left_s() <= 0:
+            return parts.fail(Unavailable(f"the timeout of {endpoint.timeout} s is over"))
+        identity = self.producer.headers(next(self.producer.epochs))
+        # An outage counts against all calls that wait, but a long queue doesn't.
+        waited_s = time.monotonic() - max(parts.called_s, self._stored_s)
+        backoff = Backoff(self._connection, endpoint.retry_for - waited_s)
+        try:
+            while error := await self._try(parts, identity, watch):
+                await backoff.pause(error, watch)
+            self._stored_s = time.monotonic()
+        except TidemarkError:
+            pass  # The parts have their errors.
 
     async def _try(self, parts: Parts, identity: dict[str, str], watch: Watch) -> TidemarkError | None:
         """Sends the open parts. Returns the request's error if some are still open."""

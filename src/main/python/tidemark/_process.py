@@ -6,8 +6,7 @@ import threading
 import time
 import weakref
 from collections.abc import Awaitable, Callable
-from concurrent.futures import Future, TimeoutError
-from contextlib import suppress
+from concurrent.futures import Future
 from typing import TypeVar
 
 from ._append import Append
@@ -25,6 +24,33 @@ T = TypeVar("T")
 EXIT_S = 5.0
 
 _sending: "weakref.WeakSet[ProcessSession]" = weakref.WeakSet()
+
+
+class _Awaited:
+    """The outcome of a blocking call. Ctrl-C can leave the lock of a Future held, which would stop the senders."""
+
+    def __init__(self) -> None:
+        self._outcomes: list[Appended | BaseException] = []
+        self._pending = threading.Lock()
+        self._pending.acquire()
+
+    def done(self) -> bool:
+        return bool(self._outcomes)
+
+    def set_result(self, outcome: Appended | BaseException) -> None:
+        self._outcomes.append(outcome)
+        if self._outcomes[0] is outcome:
+            self._pending.release()
+
+    set_exception = set_result
+
+    def wait(self, seconds: float) -> None:
+        self._pending.acquire(timeout=seconds)
+
+    def result(self) -> Appended:
+        if isinstance(self._outcomes[0], BaseException):
+            raise self._outcomes[0]
+        return self._outcomes[0]
 
 
 class ProcessSession(Session):
@@ -113,14 +139,12 @@ class ProcessSession(Session):
         return afterwards is not None
 
     def _append(self, call: Append) -> Appended:
-        outcome: Future[Appended] = Future()
-        call.outcome = outcome
+        call.outcome = outcome = _Awaited()
         try:
             run(self.writer.lead(call))
             while not outcome.done():
                 run(self.writer.assist())
-                with suppress(TimeoutError):
-                    outcome.exception(POLL_S)
+                outcome.wait(POLL_S)
         except BaseException:
             self.writer.give_up(call)
             raise

@@ -10,11 +10,12 @@ import time
 from collections.abc import Awaitable, Callable, Coroutine, Sequence
 from contextlib import AbstractAsyncContextManager
 from dataclasses import dataclass
-from typing import Any, Protocol
+from typing import Any, Protocol, TypeVar
 
 from ._endpoint import Endpoint
 from ._errors import Unavailable
 
+T = TypeVar("T")
 Job = Callable[[], Coroutine[Any, Any, None]]
 
 log = logging.getLogger("tidemark")
@@ -103,12 +104,18 @@ class Transport(Protocol):
     async def close(self) -> None: ...
 
 
+class Slots(Protocol):
+    """Limits the work that runs at once. It is no context manager, because Ctrl-C can come between entry and block."""
+
+    async def run(self, work: Callable[[], Awaitable[T]]) -> T: ...
+
+
 class Runtime(Protocol):
     """Threads, or the tasks of one event loop."""
 
     def transport(self, endpoint: Endpoint) -> Transport: ...
 
-    def slots(self, count: int) -> AbstractAsyncContextManager[object]: ...
+    def slots(self, count: int) -> Slots: ...
 
     def spawn(self, job: Job, on_cancel: Callable[[], None]) -> bool:
         """Starts a job after this call. False if Python is shutting down. `on_cancel` reports the end of the loop."""

@@ -5,6 +5,7 @@ from collections.abc import AsyncIterator, Awaitable, Callable, Sequence
 from concurrent.futures import Executor, ThreadPoolExecutor
 from contextlib import asynccontextmanager
 from contextvars import ContextVar
+from typing import TypeVar
 
 from ._callbacks import invoke
 from ._endpoint import Endpoint
@@ -12,8 +13,16 @@ from ._httpx import AsyncTransport
 from ._runtime import Job, Watch, log
 from ._waits import cancel, watched
 
+T = TypeVar("T")
+
 # The threads for the plain handlers of workers that run side by side. The loop's own pool may have fewer.
 _pool: ContextVar[Executor | None] = ContextVar("tidemark_pool", default=None)
+
+
+class _Slots(asyncio.Semaphore):
+    async def run(self, work: Callable[[], Awaitable[T]]) -> T:
+        async with self:
+            return await work()
 
 
 class Tasks:
@@ -25,8 +34,8 @@ class Tasks:
     def transport(self, endpoint: Endpoint) -> AsyncTransport:
         return AsyncTransport(endpoint)
 
-    def slots(self, count: int) -> asyncio.Semaphore:
-        return asyncio.Semaphore(count)
+    def slots(self, count: int) -> _Slots:
+        return _Slots(count)
 
     def spawn(self, job: Job, on_cancel: Callable[[], None]) -> bool:
         def ended(task: asyncio.Task[None]) -> None:

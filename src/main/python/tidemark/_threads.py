@@ -2,6 +2,7 @@
 
 import asyncio
 import inspect
+import secrets
 import sys
 import threading
 import time
@@ -115,13 +116,11 @@ class Threads:
 
 class _Slots:
     def __init__(self, count: int) -> None:
-        self._free = threading.Semaphore(count)
+        self._locks = [threading.Lock() for _ in range(count)]  # Ctrl-C can leave a Semaphore locked for ever.
 
-    async def __aenter__(self) -> None:
-        self._free.acquire()
-
-    async def __aexit__(self, *_: object) -> None:
-        self._free.release()
+    async def run(self, work: Callable[[], Awaitable[T]]) -> T:
+        with next(filter(lambda lock: not lock.locked(), self._locks), None) or secrets.choice(self._locks):
+            return await work()
 
 
 class _Timer:

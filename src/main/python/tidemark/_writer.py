@@ -27,7 +27,7 @@ from ._batches import (
     shared_request,
 )
 from ._connection import REQUESTS_MAX, Connection, renewing
-from ._errors import TidemarkError, Unavailable, closed_error
+from ._errors import TidemarkError, Unavailable
 from ._runtime import Watch, log
 from ._wire import Json
 
@@ -137,18 +137,26 @@ class Writer:
         await self._send_all(self._own)
         await self._send_all(self._shared)
 
-    def abandon(self, cause: str = "the event loop has ended; await the appends, or aclose") -> None:
-        """Fails all calls, and warns of them, because their callers may be gone."""
+    def abandon(self, cause: str, spare_awaited: bool = False) -> None:
+        """Fails the open calls, and warns of them, because their callers may be gone."""
         with self._lock:
-            outcomes: Outcomes = [(call, self._failure_of(call, closed_error())) for call in self.open]
-            for held in (self._lanes, self._sent, self._paused):
-                held.clear()
-            self._own, self._shared, self._ticks = _Route(REQUESTS_MAX), _Route(SHARED_REQUESTS_MAX), False
-        self._complete(outcomes)
+            calls = [call for call in self.open if not (spare_awaited and call.awaited) or call.outcome.done()]
+            outcomes: Outcomes = [(call, self._failure_of(call, TidemarkError(cause))) for call in calls]
+            self._complete(outcomes)
+            if not self.open:
+                for held in (self._lanes, self._sent, self._paused):
+                    held.clear()
+                self._own, self._shared = _Route(REQUESTS_MAX), _Route(SHARED_REQUESTS_MAX)
+            self._ticks = self._own.sender_starts = self._shared.sender_starts = False
+            self._wake()
         events: Counter[str] = Counter()
         for call, _ in outcomes:
             events[call.stream] += call.count + call.terms.finishes
         warn_of_unsent(events, cause)
+
+    def _on_cancel(self) -> None:
+        """All tasks are cancelled at a loop's end. Those that append while they clean up still get their results."""
+        self.abandon("the event loop has ended; await the appends, or aclose", spare_awaited=True)
 
     # These need the lock.
 
@@ -195,9 +203,9 @@ class Writer:
         spawn, started = self._connection.runtime.spawn, True
         for route in (self._own, self._shared):
             if route.waiting and not route.sender_starts and route is not but and route.has_slot():
-                started = route.sender_starts = spawn(partial(self._send_all, route), self.abandon)
+                started = route.sender_starts = spawn(partial(self._send_all, route), self._on_cancel)
         if not self._ticks and self._needs_ticks():
-            started = self._ticks = spawn(self._keep_time, self.abandon)
+            started = self._ticks = spawn(self._keep_time, self._on_cancel)
         return started
 
     def _needs_ticks(self) -> bool:
@@ -237,6 +245,8 @@ class Writer:
 
     def _wanted(self, lane: Lane, events_max: int, bytes_max: int) -> list[Append]:
         """The calls of a new batch, without those that were cancelled."""
+        for call in lane.batch.shed() if lane.batch else ():
+            self._release(call)
         calls = []
         for call in lane.next_calls(events_max, bytes_max) if lane.waiting and not lane.batch else ():
             if call.outcome.done():
@@ -291,6 +301,13 @@ class Writer:
             fields, response = await self._connection.exchange(request)
             parts: list[Json | Exception] = parts_in(fields, len(batches)) if shared else [fields]
             announced = response.header("Tidemark-Parts") == "1"
+        except asyncio.CancelledError:
+            with self._lock:
+                for batch in route.under_way.pop(batches[0].lane) if route in (self._own, self._shared) else ():
+                    batch.in_doubt = True
+                    self._sent.discard(batch.lane)
+                    self._own.waiting[batch.lane] = None
+            raise
         except Exception as error:
             parts, failed = [error] * len(batches), True
             if shared and isinstance(error, TidemarkError) and error.status not in (401, 408, 429):
@@ -299,7 +316,7 @@ class Writer:
                     self._refused_until_s = time.monotonic() + REFUSED_S
         outcomes: Outcomes = []
         with self._lock:
-            if route is not self._own and route is not self._shared:
+            if route not in (self._own, self._shared):
                 return  # Abandoned meanwhile.
             del route.under_way[batches[0].lane]
             if announced is not None:
@@ -309,7 +326,7 @@ class Writer:
                 self._sent.discard(batch.lane)
                 self._place(batch.lane)
             self._wake(but=route if goes_on else None)
-        self._complete(outcomes)
+            self._complete(outcomes)
 
     def _complete(self, outcomes: Outcomes) -> None:
         for call, outcome in outcomes:

@@ -2,11 +2,13 @@
 
 import asyncio
 import inspect
+import itertools
 import os
 import pickle
 import signal
 import sys
 import threading
+from contextlib import suppress
 
 import pytest
 
@@ -115,6 +117,38 @@ def test_retries_end_with_a_cancellation(relay, call):
         asyncio.run(asyncio.wait_for(write(), 0.1))
 
 
+def test_the_programs_own_alarm_is_not_taken_for_a_sockets_timeout(relay, stream):
+    def alarm(*_):
+        raise TimeoutError("timed out")
+
+    signal.signal(signal.SIGUSR1, alarm)
+    relay.rule = lambda request: (os.kill(os.getpid(), signal.SIGUSR1), relay.hold(request))
+    with pytest.raises(TimeoutError), tidemark.Client(relay.url, retry_for=0) as client:
+        client.append(stream, 1)
+
+
+@pytest.mark.filterwarnings("ignore:coroutine .* was never awaited")
+@pytest.mark.parametrize("verb", ["append", "send", "append_many"])
+def test_a_client_survives_ctrl_c_at_each_of_its_function_calls(client, stream, data, verb):
+    def interrupt(frame, *_):
+        nonlocal left
+        if frame.f_globals["__name__"].startswith("tidemark") and frame.f_code.co_name != "__del__":
+            left -= 1
+            if left == 0:
+                raise KeyboardInterrupt
+
+    for step in itertools.count(1):
+        left = step
+        with suppress(KeyboardInterrupt):
+            sys.settrace(interrupt)
+            client.append_many({stream: [step]}) if verb == "append_many" else getattr(client, verb)(stream, step)
+        sys.settrace(None)
+        client.flush()
+        if left > 0:
+            break
+    assert data(stream) == sorted({*data(stream), step})
+
+
 def test_a_signal_handler_may_append_and_close_in_the_middle_of_a_call(relay, stream, data):
     def rule(request):
         relay.rule = lambda request: request.forward()
@@ -127,6 +161,24 @@ def test_a_signal_handler_may_append_and_close_in_the_middle_of_a_call(relay, st
     assert data(stream) == ["inner", "outer"]
     with pytest.raises(tidemark.TidemarkError, match="closed"):
         client.append(stream, "late")
+
+
+def test_a_task_may_append_while_its_loop_ends(relay, client, stream):
+    async def write(writer):
+        try:
+            await writer.append(stream, 1)
+        finally:
+            relay.rule = lambda request: request.forward()
+            await writer.finish(stream, "cancelled")
+
+    async def main():
+        task = asyncio.create_task(write(tidemark.AsyncClient(relay.url)))
+        await asyncio.to_thread(relay.reached.wait)
+        return task
+
+    relay.rule = relay.hold
+    asyncio.run(main())
+    assert client.tail(stream).finish_reason == "cancelled"
 
 
 def test_a_loop_that_ends_names_its_unsent_events(program, stream):

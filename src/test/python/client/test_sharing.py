@@ -46,7 +46,8 @@ def test_each_call_is_stored_once_whatever_befalls_the_shared_request(relay, cli
     events = [event for s in range(STREAMS) for event in client.read(f"{stream}/ü{s}")]
     assert [(e.data, e.id) for e in events] == [(c[1], r.last) for c, r in zip(calls, results, strict=True)]
     assert [e.data for e in client.read(f"{stream}/ü9", after=results[27].cursor)] == ["潮1", "潮2"]
-    assert len(relay.requests) == requests
+    assert [request.body.count(b'"producer"') for request in relay.requests if request.is_shared] == [STREAMS - 4]
+    assert len(relay.requests) >= requests  # A slow server leaves further parts to their own routes.
 
 
 def test_parts_keep_their_own_failures_and_options(relay, client, stream, data):
@@ -66,6 +67,25 @@ def test_sharing_needs_the_servers_word_and_the_users_leave(relay, stream, hide,
     relay.rule = lambda request: request.forward(hide=hide)
     burst(relay, stream, [(f"{stream}/{n}", n, {}) for n in range(8)], share_requests=share)
     assert [request.is_shared for request in relay.requests] == [False] * 9
+
+
+def test_a_retry_leaves_out_a_call_that_has_ended(relay, stream, data):
+    def refuse_once(request):
+        relay.rule = lambda request: request.forward()
+        relay.reached.set()
+        relay.gate.wait()
+        request.send_error(429)
+
+    async def write():
+        async with tidemark.AsyncClient(relay.url) as writer:
+            calls = [asyncio.create_task(writer.append(stream, n)) for n in range(3)]
+            await asyncio.to_thread(relay.reached.wait)
+            calls[1].cancel()
+            relay.gate.set()
+
+    relay.rule = refuse_once
+    asyncio.run(write())
+    assert data(stream) == [0, 2]
 
 
 def test_sends_keep_their_order_with_appends_and_close_waits(url, stream, data):
