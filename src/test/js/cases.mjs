@@ -734,7 +734,8 @@ export async function sharedRequestsStoreOnceWhateverBefallsThem({ append, read 
     const events = (await Promise.all(names.map(name => all(read(name, direct))))).flat();
     same(events.map(event => event.data ?? event.text), numbers(12).flatMap(valuesOf));
     same(results.map(result => result.cursor), events.map(event => event.cursor));
-    same([kind, requests.filter(Boolean).length, requests.length], [kind, 1, 6 + retries]);
+    // A slow server leaves further parts to their own routes.
+    same([kind, requests.slice(0, 6), requests.lastIndexOf(true), requests.length >= 6 + retries], [kind, numbers(6).map(n => n === 5), 5, true]);
   }
 }
 
@@ -751,6 +752,24 @@ export async function partsKeepTheirOwnFailuresAndOptions({ append, finish, sett
     ...kinds.map((kind, n) => append(`${stream}/${n}`, n, { ...direct, ...kind })), append(stream, 1, direct), append('bad\0name', 1, direct)]));
   same(results.map(({ reason }) => reason && [reason.status, reason.stored]), [...kinds.map(() => null), [409, 'no'], [400, 'no']]);
   same([shared, (await settings(`${stream}/6`, direct)).expire_after], [[3, 1, 1], '1h']);
+}
+
+export async function manyPartsGoInHalvesAndHoldUpNoLaterCall({ append }, stream, { direct }) {
+  await append(stream, 0, direct);
+  await turn();
+  const [gate, parts] = [signal(), []];
+  const holdTwo = async (fetch, address, request) => {
+    if (isShared(address) && parts.push(request.body.match(/"producer"/g).length) <= 2) await gate;
+    return fetch(address, request);
+  };
+  await replacing(globalThis, 'fetch', holdTwo, async () => {
+    const calls = numbers(134).map(n => append(`${stream}/${n}`, n, direct));
+    await turn();
+    await append(stream, 1, direct);
+    gate.fire();
+    await Promise.all(calls);
+  });
+  same(parts, [65, 65, 1]);
 }
 
 export async function aTimeoutEndsACallAndSaysWhetherItWasSent({ append, read }, stream, { direct }) {

@@ -15,6 +15,10 @@ const SHARED_PARTS_MAX = 256;
 const SHARED_EVENTS_MAX = 5_000;
 const SHARED_BYTES_MAX = 512 << 10;
 const PART_BYTES_MAX = 64 << 10;
+/** More parts than this go in two halves, so that the client prepares one while the server stores the other. */
+const UNDIVIDED_PARTS_MAX = 64;
+/** A few parts wait up to this long for the callers of larger requests. Alone, they would make many requests for few events. */
+const STRAGGLERS_MS = 20;
 /** No request is shared for this long after one was refused, as by a proxy. */
 const REFUSED_MS = 300_000;
 
@@ -51,7 +55,10 @@ export class Routes {
   withSpare = spareProducers();
   #own = { underWay: 0, waiting: /** @type {Turn[]} */ ([]) };
   #shared = { underWay: 0, waiting: /** @type {Turn[]} */ ([]) };
+  #partsUnderWay = 0;
   #gathers = false;
+  /** @type {ReturnType<typeof setTimeout> | undefined} */
+  #stragglers;
   #announced = false;
   #refusedUntil = 0;
 
@@ -106,12 +113,30 @@ export class Routes {
     this.#gathers = true;
     await undefined;
     this.#gathers = false;
-    while (this.#shared.waiting.length > 0 && this.#shared.underWay < SHARED_REQUESTS_MAX) this.#sendShared(this.#takeParts());
+    this.#sendWaiting(false);
+  }
+
+  /** @param {boolean} evenFew */
+  #sendWaiting(evenFew) {
+    const { waiting } = this.#shared;
+    while (waiting.length > 0 && this.#shared.underWay < SHARED_REQUESTS_MAX) {
+      if (!evenFew && waiting.length * SHARED_REQUESTS_MAX < this.#partsUnderWay) {
+        this.#stragglers ??= setTimeout(() => {
+          this.#stragglers = undefined;
+          this.#sendWaiting(true);
+        }, STRAGGLERS_MS);
+        return;
+      }
+      clearTimeout(this.#stragglers);
+      this.#stragglers = undefined;
+      this.#sendShared(this.#takeParts());
+    }
   }
 
   /** @returns {(Required<Turn> & {part: import('./parts.js').Framed})[]} the oldest turn, and others that fit its request */
   #takeParts() {
-    const turns = this.#shared.waiting.splice(0, SHARED_PARTS_MAX);
+    const half = Math.ceil((this.#shared.waiting.length + this.#partsUnderWay) / 2);
+    const turns = this.#shared.waiting.splice(0, Math.min(SHARED_PARTS_MAX, Math.max(UNDIVIDED_PARTS_MAX, half)));
     const taken = [];
     const passed = [];
     let [events, bytes] = [0, 0];
@@ -144,6 +169,7 @@ export class Routes {
   async #sendShared(turns) {
     if (turns.length === 0) return;
     this.#shared.underWay++;
+    this.#partsUnderWay += turns.length;
     const ids = turns.some(turn => turn.tried.calls.length > 1);
     await postParts(turns.map(turn => turn.part), turns[0].first.options, ids).then(({ answer, outcomes }) => {
       this.noteSupport(answer);
@@ -161,6 +187,7 @@ export class Routes {
       for (const turn of turns) this.#retry(turn, failure, false);
     });
     this.#shared.underWay--;
+    this.#partsUnderWay -= turns.length;
     if (!this.#gathers) this.#gather();
   }
 

@@ -72,6 +72,7 @@ class JavaScriptIT {
             "aRefusedTokenIsRenewedOnce",
             "sharedRequestsStoreOnceWhateverBefallsThem",
             "partsKeepTheirOwnFailuresAndOptions",
+            "manyPartsGoInHalvesAndHoldUpNoLaterCall",
             "aTimeoutEndsACallAndSaysWhetherItWasSent",
             "valuesThatJsonLacksAreNamed",
             "settingsAreReadChangedAndReset");
