@@ -17,6 +17,7 @@ import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.BiConsumer;
+import redis.clients.jedis.DefaultJedisClientConfig;
 import redis.clients.jedis.Jedis;
 import redis.clients.jedis.Pipeline;
 import redis.clients.jedis.params.XAddParams;
@@ -37,7 +38,8 @@ public final class Calls {
     private Calls(int port, Path samples) throws Exception {
         events = Files.readAllLines(samples);
         tidemark = TidemarkClient.at("http://127.0.0.1:" + port);
-        jedis = ThreadLocal.withInitial(() -> new Jedis("127.0.0.1", port, 30_000));
+        var config = DefaultJedisClientConfig.builder().serverDefaultProtocol().timeoutMillis(30_000).build();
+        jedis = ThreadLocal.withInitial(() -> new Jedis("127.0.0.1", port, config));
     }
 
     public static void main(String[] arguments) {
