@@ -86,7 +86,7 @@ final class ClientsRun {
     }
 
     private void measure(String language) throws IOException, InterruptedException {
-        List<String> wanted = options.clientRows();
+        List<String> wanted = options.rows();
         try {
             for (Row row : ROWS) {
                 if (row.name().startsWith(language) && (wanted.contains(language) || wanted.contains(row.name()))) {

@@ -87,6 +87,11 @@ public final class Compare {
             case "keys" -> finish("## Order by key\n\n" + head + "\n" + new KeyRates(options).run());
             case "many" -> finish(new ManyRun(options).run("## Very many streams\n\n" + head));
             case "fleet" -> fleet(head);
+            case "quiet" -> {
+                for (String row : options.rows()) {
+                    finish("quiet: " + row, new QuietRun(options).run(row, head + "\n"));
+                }
+            }
             case "protocol" ->
                 finish("## The Durable Streams protocol\n\n" + head + "\n" + new ProtocolRun(options).run());
             case "passing" ->

@@ -37,7 +37,7 @@ import java.util.stream.IntStream;
  * @param part what is run: {@code comparison}, or another of {@link ResultsFile#PARTS}
  * @param streams how many streams lie on disk when starts are measured
  * @param streamCounts numbers of streams that appends go to; at most 100,000
- * @param clientRows what {@code --clients} measures
+ * @param rows what {@code --clients} or {@code --quiet} measures
  * @param busy what else {@code --streams} measures
  * @param fleet what {@code --fleet} measures
  * @param sustainedSeconds length of the sustained run into the archive, or of a turn of Tidemark with busy streams
@@ -64,7 +64,7 @@ record CompareOptions(
         String part,
         int streams,
         List<Integer> streamCounts,
-        List<String> clientRows,
+        List<String> rows,
         Busy busy,
         Fleet fleet,
         int sustainedSeconds,
@@ -182,6 +182,12 @@ record CompareOptions(
               --clients              ordinary calls in three languages, beside Redis's clients and those in the checkout of --old;
                                      --rounds is 2, --seconds 1, --jit 3
                 --rows java,js,python  languages, or rows such as java-send: one, callers, streams, tail, send, workers
+              --quiet                quiet streams and small machines, also with --old; --rounds is 1, --payloads quakes
+                --rows LIST          of idle,live,open,memory,small,overload,fleet; each writes its own section
+                                     idle, live: first tails of 3 and 20 times --streams 1000; their data stays in --build, under quiet/
+                                     open: the first append to half of --streams after a restart
+                                     memory, small, overload: batches to --streams for --jit 10 and --sustained 30 seconds
+                                     fleet: the rate of --fleet with 20 times --streams, from java -jar
               --protocol             the Durable Streams protocol beside its server for Node: appends, catch-up reads, SSE; --seconds is 2
               --many                 young streams: new ones a second beside folders, NATS and Durable Streams, the costs of --streams 1000000
                                      idle ones; --seconds is 2, --payloads flights
@@ -217,6 +223,10 @@ record CompareOptions(
         }
         if (List.of(arguments).contains("--many-cluster")) {
             values.putAll(Map.of("streams", "100000", "sustained", "120", "payloads", "flights"));
+        }
+        if (List.of(arguments).contains("--quiet")) {
+            values.putAll(Map.of("rounds", "1", "sustained", "30", "payloads", "quakes", "partitions", "4"));
+            values.put("rows", String.join(",", QuietRun.ROWS));
         }
         if (List.of(arguments).contains("--fleet")) {
             values.putAll(Map.of(
@@ -297,7 +307,7 @@ record CompareOptions(
                 part,
                 atLeastOne(values, "streams"),
                 numbers(values, "stream-counts", STREAMS_MAX),
-                words(values, "rows", ClientsRun.CHOICES),
+                words(values, "rows", part.equals("quiet") ? QuietRun.ROWS : ClientsRun.CHOICES),
                 new Busy(
                         words(values, "shapes", StreamsRun.SHAPES),
                         numbers(values, "batches", Events.BATCH_MAX),

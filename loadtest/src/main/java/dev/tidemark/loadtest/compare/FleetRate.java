@@ -3,6 +3,7 @@ package dev.tidemark.loadtest.compare;
 import dev.tidemark.loadtest.Events;
 import dev.tidemark.loadtest.Http;
 import dev.tidemark.loadtest.compare.FleetLoad.Period;
+import dev.tidemark.loadtest.system.ProcessFigures;
 import dev.tidemark.loadtest.system.Tidemark;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -27,14 +28,23 @@ final class FleetRate {
 
     private final CompareOptions options;
     private final Events events;
+    private final int streams;
+    private final boolean withLauncher;
 
     FleetRate(CompareOptions options) throws IOException {
+        this(options, options.streams() / 5, true);
+    }
+
+    /** @param withLauncher false to leave out all flags for the JVM, as {@code java -jar} does */
+    FleetRate(CompareOptions options, int streams, boolean withLauncher) throws IOException {
+        this.streams = streams;
+        this.withLauncher = withLauncher;
         this.options = options;
         events = options.payload();
     }
 
     String run() throws IOException, InterruptedException {
-        int many = Math.max(FEW + 1, options.streams() / 5);
+        int many = Math.max(FEW + 1, streams);
         Setup few = new Setup("", options.jar(), FEW);
         List<Setup> order = new ArrayList<>(
                 List.of(few, new Setup("", options.jar(), many), new Setup(" again (control)", options.jar(), FEW)));
@@ -60,7 +70,11 @@ final class FleetRate {
     }
 
     private Period turn(Setup setup) throws IOException, InterruptedException {
-        try (Tidemark server = Tidemark.start(options.build(setup.jar).withJvm(FleetLoad.STEADY_COMPILERS))) {
+        Tidemark.Start start = options.build(setup.jar);
+        if (!withLauncher) {
+            start = new Tidemark.Start(start.jar(), start.parent(), List.of(), start.arguments(), start.environment());
+        }
+        try (Tidemark server = Tidemark.start(start.withJvm(FleetLoad.STEADY_COMPILERS))) {
             new StreamTurns(options).make(server, setup.streams);
             List<String> paths =
                     IntStream.range(0, setup.streams).mapToObj(StreamLoad::path).toList();
@@ -76,6 +90,7 @@ final class FleetRate {
                         periods.add(load.measure(options.jitSeconds(), () -> {}));
                         periods.add(load.measureRest(() -> {}));
                     });
+            System.out.printf(Locale.ROOT, "    JVM: %,.0f MiB%n", ProcessFigures.anonymousMiB(server.pid()));
             return periods.get(1);
         }
     }

@@ -27,6 +27,7 @@ record ResultsFile(Path file) {
             "keys",
             "clients",
             "fleet",
+            "quiet",
             "protocol",
             "many",
             "passing",

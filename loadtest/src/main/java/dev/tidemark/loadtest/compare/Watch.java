@@ -22,6 +22,7 @@ final class Watch {
     // Written by the sampling thread, and read after it has ended.
     private final List<Double> lags = new ArrayList<>();
     private double residentMiB;
+    private double ownAnonymousMiB;
     private double anonymousMiB;
 
     /**
@@ -65,6 +66,16 @@ final class Watch {
 
     long counted() {
         return events.sum();
+    }
+
+    /** Refused events, with those of the warm-up. */
+    long refusedInAll() {
+        return refused.sum();
+    }
+
+    /** The peak of the first process alone. */
+    double ownAnonymousMiB() {
+        return ownAnonymousMiB;
     }
 
     void refused(long more) {
@@ -132,6 +143,7 @@ final class Watch {
         }
         residentMiB = Math.max(residentMiB, resident);
         anonymousMiB = Math.max(anonymousMiB, anonymous);
+        ownAnonymousMiB = Math.max(ownAnonymousMiB, ProcessFigures.anonymousMiB(pids.get(0)));
         if (tidemark != null) {
             lags.add(tidemark.metric(FoldLag.METRIC));
         }
