@@ -161,6 +161,8 @@ memory:
   # A stream that nobody appends to or reads for so long frees its memory and closes its files, once it is archived. The next
   # event or read brings it back. 1s to 24h.
   idle_after: 60s
+  # While this memory or Redis is full, an append waits so long for folds to make room. Then it gets 503. 0 (no wait) to 10s.
+  append_wait: 2s
 
 # Threads (event loops) that handle appends, 1 to 64. auto: half the processors, at least 1, at most 8.
 keepers: auto
@@ -284,7 +286,8 @@ streams:
     # How far ahead of the clock an event's own time may be.
     future_tolerance: 10m
     # Newest events of each stripe that stay in memory for tails. A longer tail also reads the live log and the archive.
-    tail_capacity: 65536
+    # auto: as many as readers ask for, up to 65536 (docs/memory.md).
+    tail_capacity: auto
     # Fixed when the stream is created: number of stripes (1 to 64, written in parallel), and how often a new archive file begins (daily or hourly).
     # In a cluster, a stream can be created with spread instead of stripes. That has no default.
     stripes: 1

@@ -254,7 +254,7 @@ public final class Archive implements AutoCloseable {
     public void forgetClosed(Predicate<StreamId> isIdle) {
         for (StreamId id : streams.keySet()) {
             streams.computeIfPresent(id, (same, stream) -> {
-                if (open.has(stream) || !isIdle.test(id)) {
+                if (stream.takeUse() || open.has(stream) || !isIdle.test(id)) {
                     return stream;
                 }
                 stream.close();

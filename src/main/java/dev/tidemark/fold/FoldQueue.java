@@ -41,7 +41,9 @@ final class FoldQueue {
     /** Adds a stream that should be folded. A stream that is queued already is added again if somebody waits for it now. */
     void add(StreamFold fold) {
         Position watermark = fold.archive.readableThrough();
-        add(fold, watermark, oldestMs(fold, watermark));
+        long oldestMs = oldestMs(fold, watermark);
+        // Writers may wait for the room that an urgent trim makes.
+        add(fold, watermark, fold.urgent && oldestMs == Long.MAX_VALUE ? clock.wallMs() : oldestMs);
     }
 
     /** Adds a stream that had its turn and has more to fold. */

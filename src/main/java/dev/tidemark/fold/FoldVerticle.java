@@ -49,6 +49,9 @@ final class FoldVerticle extends VerticleBase {
     /** Slices that one stream folds before other streams have their turn. */
     private static final int TURN_SLICES = 8;
 
+    /** After a longer cycle, the lane's other tasks run first. Otherwise an opening or a trim could wait for the folds of all streams. */
+    private static final long LONG_CYCLE_NS = 1_000_000;
+
     private final FoldPorts ports;
     private final FoldCycle cycle;
     private final Clock clock;
@@ -63,6 +66,7 @@ final class FoldVerticle extends VerticleBase {
 
     private final int trimsMax;
     private boolean starting;
+    private boolean isPausing;
     private volatile boolean stopped;
 
     FoldVerticle(FoldPorts ports, CallerContext callers, FoldFigures figures, int trimsMax) {
@@ -269,13 +273,21 @@ final class FoldVerticle extends VerticleBase {
      * goes on, instead of one call nesting in the other.
      */
     private void startNext() {
-        if (starting) {
+        if (starting || isPausing) {
             return;
         }
         starting = true;
         try {
             for (StreamFold next = queue.next(); next != null; next = queue.next()) {
+                long beganNs = clock.monotonicNs();
                 start(next);
+                if (clock.monotonicNs() - beganNs > LONG_CYCLE_NS && !stopped) {
+                    isPausing = post(() -> {
+                        isPausing = false;
+                        startNext();
+                    });
+                    return;
+                }
             }
         } finally {
             starting = false;

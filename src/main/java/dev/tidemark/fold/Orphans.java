@@ -7,6 +7,7 @@ import dev.tidemark.livelog.LiveLogReader;
 import dev.tidemark.livelog.LiveLogState;
 import dev.tidemark.livelog.LiveLogTrimmer;
 import dev.tidemark.runtime.Clock;
+import dev.tidemark.stream.FoldStatus;
 import dev.tidemark.stream.LiveStream;
 import io.vertx.core.Future;
 import java.util.ArrayDeque;
@@ -107,7 +108,7 @@ public final class Orphans {
     }
 
     private Future<Void> look(LiveStream stream) {
-        if (stream.isDeleted()) {
+        if (stream.isDeleted() || isWritten(stream)) {
             return Future.succeededFuture();
         }
         return seams.copiedSeam(stream.id())
@@ -117,9 +118,15 @@ public final class Orphans {
                 }));
     }
 
+    /** True if a stream has had an append since the start. Retention folds and trims it then, at the usual time. */
+    private static boolean isWritten(LiveStream stream) {
+        FoldStatus.LiveLog opened = stream.liveLogAtOpening();
+        return opened != null && stream.snapshot().lastOrdinal() > opened.lastOrdinal();
+    }
+
     private void decide(LiveStream stream, Position seam, LiveLogState live) {
         StreamSettings settings = stream.settings();
-        if (live.length() == 0) {
+        if (live.length() == 0 || isWritten(stream)) {
             return;
         }
         boolean tooMuch = live.length() > settings.liveMaxEvents() || live.bytes() > settings.liveMaxBytes();

@@ -18,6 +18,11 @@ public interface ArchivedState {
     /** The requests of producers that the archive remembers up to W, for one stripe. Some of them may be too old. Any thread. */
     Future<List<StoredRequest>> requests(LiveStream stream, int stripe);
 
+    /** False if folded events can't be read here, as at an interim owner. Memory then keeps all that it can. */
+    default boolean isHere() {
+        return true;
+    }
+
     /** The newest event that the archive has; null if there is none. Any thread. */
     Future<@Nullable Event> newest(LiveStream stream);
 

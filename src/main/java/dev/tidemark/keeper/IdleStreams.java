@@ -159,6 +159,13 @@ public final class IdleStreams {
         return held != null && held.idling().state() == State.CREATING;
     }
 
+    /** True if memory has the newest events of an idle stream. */
+    public boolean hasTail(StreamName name) {
+        Handle handle = handles.get(name.value());
+        KeeperStream held = handle == null ? null : handle.get();
+        return held != null && !held.idleTail().isEmpty();
+    }
+
     boolean has(StreamId stream) {
         return young.has(stream);
     }

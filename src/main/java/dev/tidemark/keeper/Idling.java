@@ -1,7 +1,9 @@
 package dev.tidemark.keeper;
 
+import dev.tidemark.event.chunk.Slice;
 import dev.tidemark.event.id.Position;
 import io.vertx.core.Future;
+import java.util.List;
 import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
@@ -93,6 +95,9 @@ final class Idling {
 
     /** The newest event when the stream became idle. */
     volatile Position last = Position.ZERO;
+
+    /** See {@link LiveStream#idleTail}. {@link IdleTails} writes. */
+    volatile List<Slice> tail = List.of();
 
     /** The last removal of the keys, maybe still under way. */
     volatile Future<?> removal = Future.succeededFuture();

@@ -1,5 +1,6 @@
 package dev.tidemark.keeper;
 
+import dev.tidemark.event.chunk.Slice;
 import dev.tidemark.event.id.Position;
 import dev.tidemark.event.id.StripeId;
 import dev.tidemark.keeper.stripe.AdoptedStripe;
@@ -95,6 +96,7 @@ public final class Keeper {
             return there;
         }
         stream.wake();
+        loop.memory.idleTails.drop(stream);
         StripeOwner fresh = stream.id().generation().isAdopted()
                 ? new AdoptedStripe(stream, this)
                 : new StripeKeeper(stream, index, this, Breakdown.NONE);
@@ -107,8 +109,19 @@ public final class Keeper {
         return fresh;
     }
 
+    /** See {@link dev.tidemark.stream.StripeTails#found}. */
+    void remember(KeeperStream stream, List<Slice> events) {
+        StripeOwner owner = stripes.get(stream.stripe(0));
+        if (owner == null) {
+            loop.memory.idleTails.keep(stream, events);
+        } else {
+            owner.remember(events);
+        }
+    }
+
     /** Closes a stripe of a deleted stream. Completes when nothing that is on its way to Redis could create the key again. */
     Future<Void> close(KeeperStream stream, int index) {
+        loop.memory.idleTails.drop(stream);
         StripeOwner stripe = stripes.remove(stream.stripe(index));
         if (stripe == null) {
             return Future.succeededFuture();
@@ -230,6 +243,7 @@ public final class Keeper {
         List.copyOf(ticking).forEach(stripe -> tick(stripe, nowNs));
         pauseMs = sleeping.isEmpty() ? pauseMs : Math.min(pauseMs, TICK_MS_SEALING);
         loop.memory.tick();
+        loop.memory.idleTails.expire(loop.limits.idleMs());
         rounds.tick();
         retireUnused();
         loop.beatsWithin(pauseMs);

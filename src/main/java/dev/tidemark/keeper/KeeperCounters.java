@@ -17,6 +17,13 @@ public final class KeeperCounters {
 
     public final LongAdder appendedBytes = new LongAdder();
     public final LongAdder lateRescued = new LongAdder();
+
+    /** Appends that have waited for room. */
+    public final LongAdder delayed = new LongAdder();
+
+    /** Times that a waiting append has found Redis full. */
+    public final LongAdder redisWaits = new LongAdder();
+
     public final LongAdder timesRefused = new LongAdder();
     public final LongAdder quarantined = new LongAdder();
     public final StuckStripes stuck = new StuckStripes();

@@ -195,11 +195,7 @@ public final class KeeperGroup implements Keepers, Appends, SealedChunks, Stripe
 
     @Override
     public void found(LiveStream stream, List<Slice> newest) {
-        owner(stream, 0).execute(keeper -> {
-            if (!stream.isIdle()) {
-                keeper.stripe((KeeperStream) stream, 0).remember(newest);
-            }
-        });
+        owner(stream, 0).execute(keeper -> keeper.remember((KeeperStream) stream, newest));
     }
 
     @Override

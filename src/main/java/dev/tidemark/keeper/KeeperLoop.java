@@ -1,5 +1,6 @@
 package dev.tidemark.keeper;
 
+import dev.tidemark.keeper.stripe.PackedChunks;
 import dev.tidemark.livelog.LiveLogException;
 import dev.tidemark.livelog.StripeAppender;
 import dev.tidemark.runtime.Clock;
@@ -34,6 +35,8 @@ public final class KeeperLoop {
     public final IdReservation reservation;
     public final MemoryRelief memory;
     public final KeeperCounters counters;
+    public final RoomWait room;
+    public final PackedChunks packed = new PackedChunks();
     private final StripeAppender.Connector connector;
 
     private @Nullable StripeAppender appender;
@@ -71,6 +74,7 @@ public final class KeeperLoop {
         this.limits = limits;
         this.memory = memory;
         this.counters = counters;
+        this.room = new RoomWait(clock, limits.roomMs());
         this.answeredNs = clock.monotonicNs();
         this.beatDueNs = answeredNs;
     }

@@ -5,6 +5,7 @@ import dev.tidemark.catalog.StoredLoss;
 import dev.tidemark.catalog.StreamRecord;
 import dev.tidemark.event.Finish;
 import dev.tidemark.event.StoredFormat;
+import dev.tidemark.event.chunk.Slice;
 import dev.tidemark.event.id.OrdinalRange;
 import dev.tidemark.event.id.Position;
 import dev.tidemark.event.id.Problem;
@@ -14,6 +15,7 @@ import dev.tidemark.event.settings.Membership;
 import dev.tidemark.event.settings.StreamSettings;
 import dev.tidemark.runtime.CallerContext;
 import dev.tidemark.stream.ArchiveCut;
+import dev.tidemark.stream.FoldStatus;
 import dev.tidemark.stream.KnownLoss;
 import dev.tidemark.stream.LiveStream;
 import dev.tidemark.stream.StartLoss;
@@ -36,7 +38,7 @@ import org.jspecify.annotations.Nullable;
 
 /** A stream that its keepers publish and everybody else reads. */
 public final class KeeperStream implements LiveStream {
-    /** One stripe, as its keeper shows it to everybody. Written by the keeper, except for {@link #isUsed}; read by any thread. */
+    /** One stripe, as its keeper shows it to everybody. Written by the keeper, except for {@link #isUsed} and {@link #readDepth}; read by any thread. */
     public static final class Stripe {
         volatile StripeSnapshot snapshot = StripeSnapshot.COLD;
         public volatile List<OrdinalRange> voided = List.of();
@@ -60,10 +62,22 @@ public final class KeeperStream implements LiveStream {
         public volatile @Nullable KeeperLoop loop;
         /** True if the stream was used since the keeper last checked. */
         public volatile boolean isUsed;
+
+        /** The deepest read since the keeper last checked, in events. */
+        public volatile int readDepth;
+
+        public volatile FoldStatus.@Nullable LiveLog liveLogAtOpening;
         /** Events appended since the start, and their payload bytes. */
         public final LongAdder appendedEvents = new LongAdder();
 
         public final LongAdder appendedBytes = new LongAdder();
+
+        /** Gives {@link #readDepth}, and begins anew. */
+        public synchronized int takeReadDepth() {
+            int depth = readDepth;
+            readDepth = 0;
+            return depth;
+        }
     }
 
     final CatalogEntry entry;
@@ -444,7 +458,33 @@ public final class KeeperStream implements LiveStream {
         return known != null && known.state() == Idling.State.IDLE_WHOLE;
     }
 
-    /** True if the shared queue tells the stream's end. */
+    @Override
+    public List<Slice> idleTail() {
+        Idling known = idling;
+        return known == null ? List.of() : known.tail;
+    }
+
+    @Override
+    public int readDepth() {
+        return stripes.get(0).readDepth;
+    }
+
+    @Override
+    public void isReadTo(int events) {
+        Stripe stripe = stripes.get(0);
+        if (events > stripe.readDepth) {
+            synchronized (stripe) {
+                stripe.readDepth = Math.max(events, stripe.readDepth);
+            }
+        }
+    }
+
+    @Override
+    public FoldStatus.@Nullable LiveLog liveLogAtOpening() {
+        return stripes.get(0).liveLogAtOpening;
+    }
+
+    @Override
     public boolean isYoung() {
         Idling known = idling;
         return known != null && known.owner.has(id());
@@ -517,6 +557,7 @@ public final class KeeperStream implements LiveStream {
         createdHere = false;
         Stripe stripe = published(0);
         stripe.passedOver = 0;
+        stripe.liveLogAtOpening = null;
         stripe.voided = List.of();
         publish(0, StripeSnapshot.COLD);
     }

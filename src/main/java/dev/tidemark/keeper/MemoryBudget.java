@@ -1,5 +1,6 @@
 package dev.tidemark.keeper;
 
+import java.util.Objects;
 import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
 
@@ -15,6 +16,8 @@ import org.jspecify.annotations.Nullable;
  */
 public final class MemoryBudget {
     private static final int RESERVE_PART = 8;
+    private static final int WAITING_PART = 2;
+    private static final long UNPACKED_BYTES_MAX = 8 << 20;
     /** The part of the heap that streams may take before folded events give way to them. */
     private static final int STREAMS_PART = 8;
     /** The part of {@code memory.max} that folded events keep even then. */
@@ -33,6 +36,9 @@ public final class MemoryBudget {
     private final long reserve;
     private final MemoryPool pool;
     private final AtomicLong bytes = new AtomicLong();
+
+    /** Bytes of the appends that wait for room. They count apart, or they would take the room that they wait for. */
+    private final AtomicLong waitingBytes = new AtomicLong();
 
     /** The free bytes that the last check found, less those sent since. Each check sets a new object. */
     private volatile AtomicLong redisLeft = room(Long.MAX_VALUE);
@@ -90,6 +96,25 @@ public final class MemoryBudget {
         return now + more <= bytesMax - reserve / 2
                 || held + more <= bytesMax - now
                 || (more > bytesMax / 2 && now <= bytesMax / 2);
+    }
+
+    /** True if there is room for events that only spare readers some work. */
+    public boolean hasSpare(long more) {
+        return surplus(more) <= 0 && more <= reserve;
+    }
+
+    /** True if memory holds so much that it pays to keep unread events compressed. */
+    public boolean isWorthPacking() {
+        return bytes() > Math.min(reserve, UNPACKED_BYTES_MAX);
+    }
+
+    /** True if one more append may wait for room. */
+    public boolean mayWait(long more) {
+        return waitingBytes.get() + more <= bytesMax / WAITING_PART;
+    }
+
+    public void waitingChanged(long difference) {
+        waitingBytes.addAndGet(difference);
     }
 
     /** True if too little is left although everything that could leave memory has left. */
@@ -187,6 +212,12 @@ public final class MemoryBudget {
     /** Room of so many bytes. Never so much that bytes which are given back to it could overflow. */
     private static AtomicLong room(long leftBytes) {
         return new AtomicLong(Math.min(leftBytes, Long.MAX_VALUE / 2));
+    }
+
+    /** Gives back the room in Redis that compression has saved. */
+    public void packed(long savedBytes, Share share) {
+        share.added -= savedBytes;
+        Objects.requireNonNull(share.check).addAndGet(savedBytes);
     }
 
     /** Gives back the room of an append that wasn't sent. */

@@ -23,6 +23,7 @@ public final class MemoryRelief {
     private static final long UNFOLDED_NS = 1_000_000_000;
 
     public final MemoryBudget budget;
+    final IdleTails idleTails;
     private final Clock clock;
 
     /** A stripe's place in the line of those with sealed chunks: the time at which the oldest one ends. */
@@ -48,6 +49,7 @@ public final class MemoryRelief {
     MemoryRelief(MemoryBudget budget, Clock clock) {
         this.budget = budget;
         this.clock = clock;
+        idleTails = new IdleTails(this, clock);
         this.notBeforeNs = clock.monotonicNs();
         this.crowdedNotBeforeNs = notBeforeNs;
     }
@@ -142,7 +144,7 @@ public final class MemoryRelief {
 
     /** Releases the oldest chunks of all stripes; returns their bytes. */
     private long freeOldest(long wanted, boolean unfoldedToo) {
-        long freed = 0;
+        long freed = idleTails.free(wanted);
         Oldest at = sealed.isEmpty() ? null : sealed.first();
         while (at != null && freed < wanted) {
             if (at.memory.nextLeavesMs(unfoldedToo) < Long.MAX_VALUE) {

@@ -19,6 +19,9 @@ public final class PageWalk {
     /** Factor by which each part is larger than the one before. */
     public static final int GROWTH = 8;
 
+    /** A page of so few events takes two parts at most, unless its entries are large. */
+    public static final int SHORT = 16;
+
     /**
      * An entry of the live log.
      *
@@ -104,7 +107,7 @@ public final class PageWalk {
         }
         long fitting = Math.max(1, (PAGE_BYTES - bytes) / largest);
         int asked = (int) Math.min(Math.min(next, fitting), (count - seen - 1) / mostEvents + 1);
-        next = asked * GROWTH;
+        next = count <= SHORT ? count : asked * GROWTH;
         return entries.fetch(reverse ? last.previous() : last.next(), bound, asked, reverse)
                 .compose(found -> {
                     for (int i = 0; i < found.size() && seen < count; i++) {

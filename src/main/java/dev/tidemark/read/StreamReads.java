@@ -16,7 +16,9 @@ import dev.tidemark.read.follow.StreamFeeds;
 import dev.tidemark.read.follow.StreamSubscription;
 import dev.tidemark.read.follow.SubscriptionStart;
 import dev.tidemark.read.merge.EventRead;
+import dev.tidemark.read.merge.IdleTail;
 import dev.tidemark.read.merge.LengthRead;
+import dev.tidemark.read.merge.LiveTail;
 import dev.tidemark.read.merge.MergedTail;
 import dev.tidemark.read.merge.RangeRead;
 import dev.tidemark.read.merge.ReadRange;
@@ -56,6 +58,7 @@ public final class StreamReads implements Reads, Audits.Port {
     private final ReadPace pace;
     private final ClientMemory memory;
     private final SeamRead seams;
+    private final LiveTail liveTail;
     private final StreamFeeds feeds;
 
     /**
@@ -103,13 +106,13 @@ public final class StreamReads implements Reads, Audits.Port {
         this.ports = ports;
         this.pace = pace;
         seams = new SeamRead(ports.folds(), ports.clock());
+        liveTail = new LiveTail(ports.folds(), ports.loops());
         feeds = new StreamFeeds(ports.clock(), pace);
     }
 
     @Override
     public Future<TailAnswer> tail(StreamName name, int n, View view, long bytesMax) {
-        return collectTail(
-                n, bytesMax, room -> with(name, source -> ordinaryTail(counted(source, room), n, view, bytesMax)));
+        return collectTail(n, bytesMax, room -> with(name, source -> peek(counted(source, room), n, view, bytesMax)));
     }
 
     @Override
@@ -123,10 +126,11 @@ public final class StreamReads implements Reads, Audits.Port {
     }
 
     private Future<TailAnswer> peek(StreamSource source, int n, View view, long bytesMax) {
+        source.stream().isReadTo(n);
         if (!endsInArchive(source.stream(), source.archive())) {
             return ordinaryTail(source, n, view, bytesMax);
         }
-        return TailRead.ofIdle(source, n, bytesMax)
+        return IdleTail.read(source, n, bytesMax)
                 .compose(found ->
                         found.map(Future::succeededFuture).orElseGet(() -> ordinaryTail(source, n, view, bytesMax)));
     }
@@ -354,6 +358,10 @@ public final class StreamReads implements Reads, Audits.Port {
             StreamSource source, SubscribeRequest request, Subscriber subscriber, EventLoop loop) {
         // The first events may come long after the request.
         source.countIn(figures, null);
+        if (request.slow() != SubscribeRequest.Slow.ARCHIVE) {
+            // Such a subscriber counts as slow once its next event has left memory.
+            source.stream().isReadTo(Integer.MAX_VALUE);
+        }
         StreamSubscription subscription = new StreamSubscription(source, request, subscriber, seams, pace, feeds, loop);
         loop.post(subscription::start);
         return subscription;
@@ -459,6 +467,7 @@ public final class StreamReads implements Reads, Audits.Port {
         StreamSource source =
                 new StreamSource(stream, ports.archives().apply(stream), ports.liveLog(), workers, ports.farWorkers());
         source.drawOn(memory);
+        source.keepWith(ports.tails(), liveTail);
         return source;
     }
 }

@@ -42,8 +42,13 @@ public final class MemoryPressure implements TrimBounds {
      * @param usedBytes bytes that count against the limit
      * @param maxBytes the limit; 0 if there is none
      * @param refusals appends refused for lack of memory since the start
+     * @param waits rises while appends wait for memory
      */
-    public record Usage(long usedBytes, long maxBytes, long refusals) {}
+    public record Usage(long usedBytes, long maxBytes, long refusals, long waits) {
+        public Usage(long usedBytes, long maxBytes, long refusals) {
+            this(usedBytes, maxBytes, refusals, 0);
+        }
+    }
 
     /** Gets the result of each look, for the keepers that append to Redis. */
     @FunctionalInterface
@@ -58,6 +63,9 @@ public final class MemoryPressure implements TrimBounds {
     }
 
     private long refusals;
+
+    /** True if appends have waited between the last two looks. */
+    boolean isAwaited;
 
     /** @param highPercent {@code redis.memory_high} */
     public MemoryPressure(TrimBounds windows, int highPercent, Clock clock, Room room) {
@@ -99,6 +107,7 @@ public final class MemoryPressure implements TrimBounds {
      *     pressure
      */
     void look(Usage usage, LongSupplier oldest) {
+        isAwaited = usage.waits() > this.usage.waits();
         this.usage = usage;
         boolean refused = usage.refusals() > refusals;
         refusals = usage.refusals();
@@ -108,7 +117,7 @@ public final class MemoryPressure implements TrimBounds {
         long leftBytes = limited
                 ? Math.max(0, usage.maxBytes() - usage.maxBytes() / RESERVE_PART - usage.usedBytes())
                 : Long.MAX_VALUE;
-        on = refused || above;
+        on = refused || isAwaited || above;
         if (!on) {
             cutMs = 0;
             trouble = "";
@@ -119,7 +128,7 @@ public final class MemoryPressure implements TrimBounds {
                 + " MiB are used, redis.memory_high is " + highPercent + "%"
                 + (refused ? ", and it refuses appends" : "")
                 + "; folded events are trimmed early, whatever the windows of streams say";
-        boolean urgent = refused || usage.usedBytes() > usage.maxBytes() * URGENT;
+        boolean urgent = refused || isAwaited || usage.usedBytes() > usage.maxBytes() * URGENT;
         long nowMs = clock.wallMs();
         long oldestMs = oldest.getAsLong();
         if (oldestMs < nowMs) {

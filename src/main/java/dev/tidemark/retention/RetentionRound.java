@@ -64,6 +64,9 @@ final class RetentionRound {
         boolean isAsked;
 
         long askedNs;
+
+        /** True if that fold goes before ordinary ones. */
+        boolean isUrgent;
         /** Time in the id of the oldest event to fold; {@link Long#MAX_VALUE} if there is none. */
         long oldestMs = Long.MAX_VALUE;
         /** Time when that event was first seen. Its id doesn't tell the age, because it may be ahead of a wall clock that was set back. */
@@ -164,6 +167,11 @@ final class RetentionRound {
             return;
         }
         if (watch.isAsked) {
+            if (!watch.isUrgent && beat.foldsAtOnce()) {
+                // Otherwise all later folds would pass this one, for as long as Redis is full.
+                watch.isUrgent = true;
+                var unused = folds.foldAll(stream);
+            }
             return;
         }
         FoldStatus status = folds.status(stream);
@@ -182,7 +190,8 @@ final class RetentionRound {
             watch.askedNs = clock.monotonicNs();
             asked.add(watch);
             long lastOrdinal = stream.snapshot().lastOrdinal();
-            Future<?> fold = open && beat.foldsAtOnce() ? folds.foldAll(stream) : folds.fold(stream);
+            watch.isUrgent = open && beat.foldsAtOnce();
+            Future<?> fold = watch.isUrgent ? folds.foldAll(stream) : folds.fold(stream);
             fold.onComplete(ended -> {
                 watch.isAsked = false;
                 asked.remove(watch);

@@ -143,7 +143,8 @@ public final class RetentionVerticle extends VerticleBase implements FoldRequest
                 lookAtUnchanged();
             }
             boolean calm = answered.succeeded() && answered.result().maxBytes() == 0 && !foldsAtOnce.getAsBoolean();
-            Beats.next(context, calm ? MEMORY_LOOK_MS_UNLIMITED : MEMORY_LOOK_MS, this::lookAtMemory);
+            long pauseMs = answered.succeeded() && pressure.isAwaited ? BEAT_MS : MEMORY_LOOK_MS;
+            Beats.next(context, calm ? MEMORY_LOOK_MS_UNLIMITED : pauseMs, this::lookAtMemory);
         });
     }
 

@@ -438,7 +438,10 @@ public final class Shard {
     private Future<MemoryPressure.Usage> redisMemory() {
         return liveLog.memory()
                 .map(redis -> new MemoryPressure.Usage(
-                        redis.usedMemory(), redis.maxmemory(), keepers.counters.refused(RefusedFor.REDIS_MEMORY)));
+                        redis.usedMemory(),
+                        redis.maxmemory(),
+                        keepers.counters.refused(RefusedFor.REDIS_MEMORY),
+                        keepers.counters.redisWaits.sum()));
     }
 
     /** Does the steps of a {@link HandOver}, and decides nothing. */

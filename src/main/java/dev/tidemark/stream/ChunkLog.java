@@ -4,12 +4,14 @@ import com.google.errorprone.annotations.CanIgnoreReturnValue;
 import dev.tidemark.event.Event;
 import dev.tidemark.event.chunk.Chunk;
 import dev.tidemark.event.chunk.ChunkBuilder;
+import dev.tidemark.event.chunk.Slice;
 import dev.tidemark.event.id.Gap;
 import dev.tidemark.event.id.Generation;
 import dev.tidemark.event.id.Position;
 import dev.tidemark.event.id.StripeId;
 import dev.tidemark.event.settings.StreamSettings;
 import java.util.Arrays;
+import java.util.List;
 
 /**
  * A growing row of chunks: sealed ones, and the active one at the end. Chunks leave at the front. Owned by the stripe's keeper; others get
@@ -92,15 +94,46 @@ public final class ChunkLog {
         if (active.isEmpty()) {
             return false;
         }
-        Chunk chunk = active.seal();
+        addSealed(active.seal());
+        active = newActive();
+        return true;
+    }
+
+    /** Adds a whole chunk at the end. */
+    public void add(Chunk chunk) {
+        seal();
+        addSealed(chunk);
+    }
+
+    private void addSealed(Chunk chunk) {
         if (to == sealed.length) {
             moveTo(2 * (to - from));
         }
         sealed[to++] = chunk;
         sealedBytes += chunk.heapBytes();
         sealedEvents += chunk.count();
+    }
+
+    /** Copies events to the front, and lowers the floor. They must be all events from their first one up to the floor. */
+    public void addOlder(List<Slice> older, StreamSettings settings) {
+        List<Chunk> newer = Arrays.asList(sealed).subList(from, to);
+        ChunkBuilder newest = active;
+        sealed = new Chunk[newer.size() + CAPACITY_MIN];
+        from = 0;
+        to = 0;
+        sealedBytes = 0;
+        sealedEvents = 0;
         active = newActive();
-        return true;
+        for (Slice slice : older) {
+            for (int i = slice.from(); i < slice.to(); i++) {
+                add(slice.chunk().event(i), settings);
+            }
+        }
+        seal();
+        newer.forEach(this::addSealed);
+        active = newest;
+        floor = oldest().first().previous();
+        floorOrdinal = oldest().ordinal(0) - 1;
     }
 
     /** Moves the sealed chunks to a new array. Views keep the old one unchanged, and chunks that have left can be freed. */

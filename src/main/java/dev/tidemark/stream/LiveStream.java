@@ -1,6 +1,7 @@
 package dev.tidemark.stream;
 
 import dev.tidemark.event.Finish;
+import dev.tidemark.event.chunk.Slice;
 import dev.tidemark.event.id.Gap;
 import dev.tidemark.event.id.OrdinalRange;
 import dev.tidemark.event.id.Position;
@@ -203,6 +204,33 @@ public interface LiveStream {
 
     /** True if the stream is idle, and an opening would find just what its archive tells. */
     default boolean isIdleAndWhole() {
+        return false;
+    }
+
+    /** The newest events of an idle stream, if a reader has found them lately; else empty. */
+    default List<Slice> idleTail() {
+        return List.of();
+    }
+
+    /**
+     * Notes that a reader wants so many of the newest events, so that memory keeps them for a while.
+     *
+     * @param events {@link Integer#MAX_VALUE} to keep all that {@code tail_capacity} allows, for as long as the stream has followers
+     */
+    default void isReadTo(int events) {}
+
+    /** The most events that {@link #isReadTo} has noted lately. */
+    default int readDepth() {
+        return 0;
+    }
+
+    /** The live log of a stream with one stripe, as its opening has found it; null if that isn't known. */
+    default FoldStatus.@Nullable LiveLog liveLogAtOpening() {
+        return null;
+    }
+
+    /** True if the shared queue tells the stream's end. */
+    default boolean isYoung() {
         return false;
     }
 

@@ -22,10 +22,9 @@ public interface StripeTails {
     Future<Chunk> payloads(LiveStream stream, int stripe, List<Position> ids);
 
     /**
-     * Gives the keeper of a stream with one stripe the newest events, which a tail has found below memory. So a stream that has rested has
-     * them in memory again for the next tail.
+     * Gives the keeper of a stream with one stripe events that a read has found below memory. So they are in memory for the next read.
      *
-     * @param newest without a hole, up to the newest event that memory showed
+     * @param newest not empty; the keeper takes them only if they reach up to its own
      */
     void found(LiveStream stream, List<Slice> newest);
 

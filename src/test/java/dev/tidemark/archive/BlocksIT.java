@@ -10,6 +10,7 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.tidemark.archive.check.ArchiveCheck;
+import dev.tidemark.archive.queue.ArchiveFolder;
 import dev.tidemark.archive.store.StreamArchive;
 import dev.tidemark.archive.store.StreamArchiveIT;
 import dev.tidemark.block.Block;
@@ -29,6 +30,7 @@ import dev.tidemark.event.id.Position;
 import dev.tidemark.support.Seed;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.HashSet;
@@ -152,9 +154,22 @@ class BlocksIT {
                 actual = files.open(dir.resolve("blocks"));
             }
         }
+        actual.open();
+        actual.close();
+        Path table = actual.path().resolve(ArchiveFolder.METADATA);
+        Files.deleteIfExists(table);
+        actual = files.open(dir.resolve("blocks"));
         assertEquals(expected.end(), actual.end(), what);
-        assertEquals(expected.earliest(), actual.earliest(), what);
         assertEquals(expected.producers(), actual.producers(), what);
+        for (int count = 1; count < 1_000; count += 1 + count) {
+            assertFalse(Files.exists(table), "a closed archive is read without the library, " + what);
+            ArchivePage tail = expected.readReverse(Position.MAX, Position.ZERO, count, Integer.MAX_VALUE);
+            assertPage(tail, actual.readReverse(Position.MAX, Position.ZERO, count, Integer.MAX_VALUE), what);
+            if (!tail.gaps().isEmpty()) {
+                break;
+            }
+        }
+        assertEquals(expected.earliest(), actual.earliest(), what);
         assertEquals(
                 findings(expected).stream().map(Finding::kind).toList(),
                 findings(actual).stream().map(Finding::kind).toList(),
@@ -630,5 +645,17 @@ class BlocksIT {
             IntStream.range(run.from(), run.to()).mapToObj(events::position).forEach(ids::add);
         }
         return ids;
+    }
+
+    @Test
+    void foldsAfterACleanStopOutliveAKill() {
+        List<Event> events = files.days(root, 2, 30);
+        List<Event> later = Sample.run(Sample.DAY_MS + 1_000, events.size() + 1, 5);
+        fold(files.open(root), later);
+        assertSame(
+                later,
+                files.open(root)
+                        .readReverse(Position.MAX, Position.ZERO, 5, Integer.MAX_VALUE)
+                        .events());
     }
 }

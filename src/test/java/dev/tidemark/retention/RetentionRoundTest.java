@@ -29,6 +29,8 @@ class RetentionRoundTest {
     private final List<Promise<Position>> folds = new ArrayList<>();
     private FoldStatus status = FoldStatus.NONE;
     private int statusAsked;
+    private int urgentFolds;
+    private boolean isRedisFull;
 
     private final RetentionRound round = new RetentionRound(
             new Folds() {
@@ -52,10 +54,11 @@ class RetentionRoundTest {
 
                 @Override
                 public Future<Position> foldAll(LiveStream stream) {
+                    urgentFolds++;
                     return fold(stream);
                 }
             },
-            new RetentionBeat(new Windows(), SafeMark.NOT_NEEDED, world.clock, LAG_MS, () -> false, () -> 1),
+            new RetentionBeat(new Windows(), SafeMark.NOT_NEEDED, world.clock, LAG_MS, () -> isRedisFull, () -> 1),
             world.clock);
 
     private void beats(long ms) {
@@ -200,5 +203,18 @@ class RetentionRoundTest {
         round.run(List.of(striped));
         beats(LAG_MS + 200);
         assertEquals(1, folds.size());
+    }
+
+    @Test
+    void aWaitingFoldBecomesUrgentWithAllOthers() {
+        succeeded(world.append(3));
+        world.seal();
+        changed();
+        beats(LAG_MS + 200);
+        assertEquals(0, urgentFolds);
+        isRedisFull = true;
+        changed();
+        changed();
+        assertEquals(1, urgentFolds);
     }
 }

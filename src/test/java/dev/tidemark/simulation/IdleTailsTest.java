@@ -1,18 +1,28 @@
 package dev.tidemark.simulation;
 
+import static dev.tidemark.read.ReadFigures.Place.ARCHIVE;
+import static dev.tidemark.read.ReadFigures.Place.LIVE;
+import static dev.tidemark.read.ReadFigures.Place.MEMORY;
 import static dev.tidemark.simulation.Plan.Kind.CLUSTER;
 import static dev.tidemark.simulation.Plan.Kind.SERVER;
 import static dev.tidemark.simulation.ShardScene.YOUNG;
 import static dev.tidemark.simulation.ShardScene.play;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import dev.tidemark.event.id.Problem;
 import dev.tidemark.event.id.StreamName;
+import dev.tidemark.event.id.StripeId;
+import dev.tidemark.livelog.FakeLiveLog;
+import dev.tidemark.read.ReadFigures;
 import dev.tidemark.read.TailAnswer;
 import dev.tidemark.read.View;
+import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
+import java.util.Map;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -27,11 +37,11 @@ class IdleTailsTest {
         return s.call(backend -> backend.reads().peek(NAME, n, View.LIVE, 1 << 20));
     }
 
-    private static TailAnswer tail(ShardScene s, int n) {
+    static TailAnswer tail(ShardScene s, int n) {
         return s.call(backend -> backend.reads().tail(NAME, n, View.LIVE, 1 << 20));
     }
 
-    private static List<String> events(TailAnswer tail) {
+    static List<String> events(TailAnswer tail) {
         return tail.events().stream()
                 .flatMap(slice -> IntStream.range(slice.from(), slice.to()).mapToObj(slice.chunk()::event))
                 .map(event -> new String(event.payload(), StandardCharsets.UTF_8).replace("\"", ""))
@@ -118,6 +128,108 @@ class IdleTailsTest {
             s.killAndStartInterim();
             assertTrue(peek(s, 0).complete());
             assertFalse(s.kept("s").isIdle());
+        });
+    }
+
+    /** Checks a tail, and that all its events come from one place. */
+    static void assertTailFrom(ReadFigures.Place place, ShardScene s, int n, List<String> all) {
+        long before = s.figures().reads().figures.events(place);
+        TailAnswer tail = tail(s, n);
+        assertTrue(tail.complete());
+        assertEquals(all.subList(Math.max(0, all.size() - n), all.size()), events(tail));
+        assertEquals(Math.min(n, all.size()), s.figures().reads().figures.events(place) - before, "from " + place);
+        s.world.time.run(20);
+    }
+
+    @Test
+    void aRepeatedTailComesFromMemoryUntilNobodyAsks() throws Exception {
+        play(SERVER, YOUNG, s -> {
+            rest(s);
+            List<String> all = List.of("event-1", "event-2", "event-3");
+            assertTailFrom(ARCHIVE, s, 2, all);
+            assertTailFrom(MEMORY, s, 1, all);
+            assertTailFrom(ARCHIVE, s, 5, all);
+            for (int n = 0; n < 10; n++) {
+                assertTailFrom(MEMORY, s, n, all);
+                s.run(500);
+            }
+            assertTrue(s.kept("s").isIdle());
+            s.run(3_000);
+            assertEquals(0, s.figures().keepers().memoryBytes());
+        });
+    }
+
+    @Test
+    void aKeptTailEndsWithAnAppendOrADeletion() throws Exception {
+        play(SERVER, YOUNG, s -> {
+            rest(s);
+            assertTailFrom(ARCHIVE, s, 1, List.of("event-3"));
+            s.archive("s", "event-4");
+            s.awaitIdle("s");
+            assertTailFrom(ARCHIVE, s, 1, List.of("event-4"));
+            s.delete("s");
+            assertEquals(0, s.figures().keepers().memoryBytes());
+            assertTrue(Problem.isNotFound(assertThrows(Problem.class, () -> tail(s, 1))));
+        });
+    }
+
+    @Test
+    void aTailReachesFromPiecesIntoTheFolder() throws Exception {
+        play(SERVER, YOUNG, s -> {
+            List<String> all = s.flood("s", 1_300);
+            s.fold("s");
+            s.awaitIdle("s");
+            rest(s);
+            all.addAll(List.of("event-1", "event-2", "event-3"));
+            s.stopAndStart();
+            assertTailFrom(ARCHIVE, s, 10, all);
+            assertTailFrom(ARCHIVE, s, 2_000, all);
+            assertTrue(s.kept("s").isIdle());
+        });
+    }
+
+    /** A young stream whose events are folded and in Redis, and have left memory. */
+    private static List<String> retire(ShardScene s) throws IOException {
+        s.create("s", Map.of());
+        s.archive("s", "a", "b", "c", "d");
+        s.runUntil("memory is empty", () -> s.kept("s").snapshot().count() == 0);
+        return List.of("a", "b", "c", "d");
+    }
+
+    private static void playRetired(ShardScene.Script script) throws Exception {
+        play(SERVER, "archive.young_bytes=auto memory.idle_after=1s", s -> {
+            IntStream.range(0, s.site.owner.machine.fleetStreams())
+                    .forEach(other -> s.create("other-" + other, Map.of()));
+            s.run(2_000);
+            script.run(s);
+        });
+    }
+
+    @Test
+    void aFirstTailComesFromTheLiveLogIfThatHasIt() throws Exception {
+        playRetired(s -> {
+            List<String> all = retire(s);
+            assertTailFrom(LIVE, s, 10, all);
+            assertTailFrom(MEMORY, s, 10, all);
+        });
+    }
+
+    @Test
+    void aHoleInTheLiveLogSendsATailToTheArchive() throws Exception {
+        playRetired(s -> {
+            List<String> all = retire(s);
+            StripeId key = s.kept("s").stripe(0);
+            s.world.redis.removeByOthers(key, s.world.redis.events(key).get(2).entry());
+            assertTailFrom(ARCHIVE, s, 2, all);
+        });
+    }
+
+    @Test
+    void aSilentRedisSendsATailToTheArchive() throws Exception {
+        playRetired(s -> {
+            List<String> all = retire(s);
+            s.world.redis.holdReplies(FakeLiveLog.Command.values());
+            assertTailFrom(ARCHIVE, s, 2, all);
         });
     }
 }

@@ -84,7 +84,8 @@ final class Writers {
     Future<?> create(StreamKind kind) {
         Map<String, Object> settings = new TreeMap<>(kind.settings);
         settings.put("live_max_events", 2);
-        settings.put("tail_capacity", world.oneOf(List.of(1, 4, 1_000)));
+        settings.put("tail_capacity", world.oneOf(List.of(1, 4, 0)));
+        settings.remove("tail_capacity", 0);
         long sentMs = site.owner.machine.clock().wallMs();
         model.creating(kind);
         return site.send(

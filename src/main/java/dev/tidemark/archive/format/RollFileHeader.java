@@ -164,6 +164,16 @@ public final class RollFileHeader {
         return isInside(last) ? last : 0;
     }
 
+    /** True if header and index have an excerpt as the file's last one. */
+    public boolean endsWith(long number, long place) throws IOException {
+        long indexed = number - number % spacing;
+        return lastPlace() == place
+                && start.limit() >= LAST_INDEX_END
+                && start.getLong(WRITE_POSITION_AT + 8) == (place << 32 | number)
+                && start.getLong(LAST_INDEX_AT) == indexed + spacing
+                && lastKnown() == indexed;
+    }
+
     /** True if a page of the index stands there. */
     public boolean isPage(long at) {
         for (long address : pages) {

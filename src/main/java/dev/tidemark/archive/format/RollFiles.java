@@ -8,6 +8,7 @@ import java.time.LocalDate;
 import java.time.ZoneOffset;
 import java.time.format.DateTimeFormatter;
 import java.util.Locale;
+import java.util.regex.Pattern;
 import net.openhft.chronicle.queue.RollCycle;
 import net.openhft.chronicle.queue.RollCycles;
 
@@ -19,6 +20,8 @@ public enum RollFiles {
     HOURLY(RollCycles.FAST_HOURLY, 3_600_000, "uuuuMMdd-HH'F'");
 
     public static final String SUFFIX = ".cq4";
+
+    private static final Pattern NAME = Pattern.compile("\\d{8}(-\\d\\d)?F\\.cq4");
     /** Stands for "no file". */
     public static final int NONE = -1;
     /** Latest time that a name can have, because its year has four digits. */
@@ -69,7 +72,7 @@ public enum RollFiles {
 
     /** The cycle of a file, or {@link #NONE} if its name isn't that of a roll file. */
     public int cycleOf(String fileName) {
-        if (!fileName.endsWith(SUFFIX) || !fileName.matches("\\d{8}(-\\d\\d)?F\\.cq4")) {
+        if (!fileName.endsWith(SUFFIX) || !NAME.matcher(fileName).matches()) {
             return NONE;
         }
         try {

@@ -21,6 +21,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.function.Function;
+import java.util.function.LongFunction;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
 import java.util.function.UnaryOperator;
@@ -82,6 +83,14 @@ final class ArchiveParts {
 
     private RecentPart.Loaded load(
             Supplier<ArchiveTotals> floor, Predicate<ArchiveTotals> isEnough, UnaryOperator<Splice> use) {
+        return load(floor, isEnough, use, queue.log()::excerpts);
+    }
+
+    private RecentPart.Loaded load(
+            Supplier<ArchiveTotals> floor,
+            Predicate<ArchiveTotals> isEnough,
+            UnaryOperator<Splice> use,
+            LongFunction<byte @Nullable []> excerpts) {
         while (true) {
             RowState state = row.state();
             RecentPart recent = state.recent(id.generation());
@@ -89,8 +98,7 @@ final class ArchiveParts {
                 throw SharedQueue.deleted(id);
             }
             // After the parts, because the base rises only to what the folder has.
-            RecentPart.Loaded loaded =
-                    recent.load(floor.get(), isEnough, queue.log()::excerpts, queue.log().outdated, use);
+            RecentPart.Loaded loaded = recent.load(floor.get(), isEnough, excerpts, queue.log().outdated, use);
             boolean isShort = recent.summary().isBeyond(loaded.archive().totals());
             if (loaded.lacksParts() && !row.state().hasPartsOf(state)) {
                 // A compaction may have removed the entries.
@@ -121,7 +129,7 @@ final class ArchiveParts {
                 && (known.loaded.isAll() || isEnough.test(known.loaded.start()))) {
             return known.loaded;
         }
-        RecentPart.Loaded loaded = load(this::folderEnd, isEnough, Splice::forReaders);
+        RecentPart.Loaded loaded = load(this::folderEnd, isEnough, Splice::forReaders, queue.log()::excerptsForReaders);
         cached = new WeakReference<>(new Cached(state, folderOrdinal, loaded));
         return loaded;
     }

@@ -71,6 +71,7 @@ final class SharedLog {
     final AtomicBoolean usedCopy = new AtomicBoolean();
 
     final OutdatedParts outdated = new OutdatedParts(this);
+    final RecentBlocks recent = new RecentBlocks();
 
     /** @param fileBytes size of a file and its index from which the next file begins */
     SharedLog(Generation generation, ArchiveAppender entries, ArchiveAppender index, long fileBytes) {
@@ -320,7 +321,18 @@ final class SharedLog {
 
     /** The excerpts in an entry; null if that is damaged or gone. Any thread. */
     byte @Nullable [] excerpts(long entry) {
-        return excerpts(new long[] {entry}).get(entry);
+        ByteBuffer bytes = entries instanceof ArchiveCopy.Source files
+                ? recent.add(files.read(List::of, lease -> PayloadRead.around(lease, at(entry))), entry)
+                : null;
+        return bytes != null && Head.skip(bytes)
+                ? rest(bytes)
+                : excerpts(new long[] {entry}).get(entry);
+    }
+
+    /** The same, and maybe from memory. That proves nothing about the disk. */
+    byte @Nullable [] excerptsForReaders(long entry) {
+        ByteBuffer bytes = recent.find(entry);
+        return bytes != null && Head.skip(bytes) ? rest(bytes) : excerpts(entry);
     }
 
     private byte @Nullable [] excerptsWithGaps(long entry) {

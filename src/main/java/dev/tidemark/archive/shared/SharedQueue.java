@@ -178,6 +178,13 @@ public final class SharedQueue {
         writer().rounds = round -> pause.execute(() -> worker.execute(round));
     }
 
+    /** Drops the blocks that are kept for readers, and sets the limit for the next ones. */
+    public void keepBlocks(long bytesMax) {
+        if (log != null) {
+            log.recent.beginAnew(bytesMax);
+        }
+    }
+
     long wallMs() {
         return wallMs.getAsLong();
     }

@@ -26,6 +26,11 @@ final class ArchiveRead {
     private final Generation generation;
     private final int stripe;
 
+    /** The room with which a page begins. */
+    private int eventsAtFirst = EVENTS_AT_FIRST;
+
+    private int slabAtFirst = SLAB_AT_FIRST;
+
     /** @param stripe stripe of the page's chunk; -1 if the stream has several */
     ArchiveRead(ReaderLease lease, Generation generation, int stripe) {
         this.lease = lease;
@@ -56,8 +61,8 @@ final class ArchiveRead {
                 : new ChunkBuilder(
                         generation,
                         stripe,
-                        Math.max(1, Math.min(eventsMax, EVENTS_AT_FIRST)),
-                        Math.max(1, Math.min(bytesMax, SLAB_AT_FIRST)));
+                        Math.max(1, Math.min(eventsMax, eventsAtFirst)),
+                        Math.max(1, Math.min(bytesMax, slabAtFirst)));
         ForwardPage page = new ForwardPage(events, after, limit, eventsMax, bytesMax, lease::loss, sieve);
         return new ForwardRead(lease, page, after).page();
     }
@@ -74,6 +79,8 @@ final class ArchiveRead {
         PageStart start = new PageStart(end, from, eventsMax, bytesMax);
         search(start, end);
         Position first = start.first();
+        eventsAtFirst = start.events;
+        slabAtFirst = (int) Math.min(SLAB_AT_FIRST, start.bytes + start.bytes / 4);
         ArchivePage page = forward(first.previous(), end.previous(), Integer.MAX_VALUE, Integer.MAX_VALUE, sieve);
         return new ArchivePage(page.events(), page.gaps(), start.hasMore());
     }

@@ -56,6 +56,11 @@ public final class ArchiveSearch {
 
     /** The first place in the file with a key above {@code after}, or an unreadable place before it; the file's end if there is none. */
     ExcerptAddress firstAbove(Position after) {
+        return firstAbove(after, false);
+    }
+
+    /** @param marksAll true to remember each place on the way, in an archive with many searches for single events */
+    ExcerptAddress firstAbove(Position after, boolean marksAll) {
         int file = lease.fileAt(after);
         int cycle = lease.cycle(file);
         long count = lease.count(file);
@@ -63,7 +68,7 @@ public final class ArchiveSearch {
         long high = count;
         while (low < high) {
             long middle = roundest(low, high);
-            boolean isMark = SearchMarks.isMark(middle, count);
+            boolean isMark = marksAll || SearchMarks.isMark(middle, count);
             long probe = middle;
             Position key = isMark ? lease.marks().find(cycle, middle) : null;
             if (key == null) {

@@ -7,6 +7,7 @@ import dev.tidemark.archive.format.RollFileHeader;
 import dev.tidemark.archive.format.RollFiles;
 import dev.tidemark.archive.queue.ArchiveFolder;
 import dev.tidemark.archive.queue.OpenQueue;
+import dev.tidemark.archive.queue.PlainReader;
 import dev.tidemark.event.id.Position;
 import dev.tidemark.event.id.StreamId;
 import java.io.IOException;
@@ -113,6 +114,30 @@ public final class OpenFiles {
                     }
                 }
             }
+        }
+    }
+
+    /** Reads without opening the files. Null if they are open anyway, aren't plainly good, or have changed meanwhile. */
+    @SuppressWarnings("ReferenceEquality") // each change makes a new array
+    <T> @Nullable T readPlainly(Function<ReaderLease, T> read) {
+        int[] before;
+        ArchiveView view;
+        synchronized (opening) {
+            throwIfGone();
+            view = owner.view();
+            if (queue != null || view.isEmpty() || !has(view.end().cycle)) {
+                return null;
+            }
+            before = cycles;
+        }
+        try (PlainLease lease = new PlainLease(
+                new PlainReader(folder, view.end(), archive.excerptBytesMax()), before, view, isAdopted())) {
+            T found = read.apply(lease);
+            synchronized (opening) {
+                return queue == null && cycles == before ? found : null;
+            }
+        } catch (PlainReader.Unclear unclear) {
+            return null;
         }
     }
 

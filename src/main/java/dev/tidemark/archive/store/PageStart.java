@@ -16,8 +16,11 @@ public final class PageStart {
     private final int eventsMax;
     private final int bytesMax;
     private final List<Candidate> group = new ArrayList<>();
-    private int events;
-    private long bytes;
+
+    /** The size of the page so far. */
+    int events;
+
+    long bytes;
     private Position first;
     private boolean more;
 

@@ -55,6 +55,19 @@ public final class PayloadRead {
         return read;
     }
 
+    /** All events of the excerpt that has an id. May lack that id, or be empty, although the archive has the event. */
+    public static List<Payload> around(ReaderLease lease, Position id) {
+        List<Payload> read = new ArrayList<>();
+        ExcerptAddress place = new ArchiveSearch(lease).firstAbove(id.previous(), true);
+        ExcerptReader reader = lease.reader();
+        if (place.index() < lease.count(lease.fileOf(place.cycle()))
+                && reader.read(place.cycle(), place.index()) == Found.EXCERPT
+                && reader.excerpt().hasEvents()) {
+            int unused = add(reader.excerpt(), Position.ZERO, read);
+        }
+        return read;
+    }
+
     /** Adds the events of an excerpt above a position, and gives about their bytes. */
     private static int add(Excerpt excerpt, Position after, List<Payload> to) {
         Block block = excerpt.block();

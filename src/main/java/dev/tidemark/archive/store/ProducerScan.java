@@ -4,7 +4,10 @@ import dev.tidemark.archive.format.Excerpt;
 import dev.tidemark.archive.format.ProducerBounds;
 import dev.tidemark.archive.format.ProducerCheckpoint;
 import dev.tidemark.archive.queue.ExcerptAddress;
+import dev.tidemark.block.Block;
+import dev.tidemark.block.BlockRows;
 import dev.tidemark.event.StoredRequest;
+import dev.tidemark.event.id.Position;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -31,8 +34,28 @@ public final class ProducerScan {
     /** Reads on, in an archive that follows the one read before. */
     public ProducerScan read(ReaderLease lease, ProducerBounds bounds) {
         ExcerptAddress start = new ArchiveSearch(lease).firstAbove(bounds.from().previous());
-        lease.each(start, bounds.through(), this::take);
+        lease.find(start, excerpt -> {
+            Block block = excerpt.block();
+            boolean isBeyond = excerpt.compareKey(bounds.through()) > 0;
+            if (block != null) {
+                take(Excerpt.inflate(block), bounds.through());
+            } else if (!isBeyond) {
+                take(excerpt);
+            }
+            return isBeyond;
+        });
         return this;
+    }
+
+    private void take(BlockRows rows, Position through) {
+        for (int i = 0; i < rows.count(); i++) {
+            StoredRequest request = rows.extras(i) == null || rows.id(i).isAfter(through)
+                    ? null
+                    : StoredRequest.of(rows.id(i), rows.entry(i), rows.extras(i));
+            if (request != null) {
+                ofStripe(rows.stripe(i)).add(request);
+            }
+        }
     }
 
     /** The requests so far by stripe, oldest first. */

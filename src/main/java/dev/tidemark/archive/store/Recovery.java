@@ -9,6 +9,7 @@ import dev.tidemark.archive.format.RollFiles;
 import dev.tidemark.archive.queue.ArchiveFolder;
 import dev.tidemark.archive.queue.ExcerptReader.Found;
 import dev.tidemark.archive.queue.OpenQueue;
+import dev.tidemark.archive.queue.PlainReader;
 import dev.tidemark.archive.queue.RollFileReader;
 import dev.tidemark.event.Limits;
 import dev.tidemark.event.id.Position;
@@ -68,12 +69,11 @@ public final class Recovery {
         this.through = through;
     }
 
-    /** The end that the archive proves. Everything up to there is forced. */
-    ArchiveTotals run() {
-        return run(CleanClose.read(folder.path()));
-    }
-
-    /** @param marker the end at the last clean stop; null to search without it */
+    /**
+     * The end that the archive proves. Everything up to there is forced.
+     *
+     * @param marker the end at the last clean stop; null to search without it
+     */
     ArchiveTotals run(@Nullable ArchiveTotals marker) {
         try {
             Disk.deleteTree(folder.path().resolve(FileRewrite.DIRECTORY));
@@ -84,7 +84,9 @@ public final class Recovery {
                 if (cycles.length == 0) {
                     return Pruning.withoutFiles(folder.path());
                 }
-                ArchiveTotals end = check(cycles[cycles.length - 1], marker);
+                int newest = cycles[cycles.length - 1];
+                ArchiveTotals end = marker == null ? null : unchanged(newest, marker);
+                end = end == null ? check(newest, marker) : end;
                 if (end != null) {
                     if (marker == null || !isSame(marker, end)) {
                         force(folder.cycles());
@@ -94,6 +96,20 @@ public final class Recovery {
             }
         } catch (IOException e) {
             throw Disk.failed("the end of the archive in " + folder + " can't be found", e);
+        }
+    }
+
+    /** The end of the last clean stop, if the newest file plainly ends there; else null. */
+    private @Nullable ArchiveTotals unchanged(int cycle, ArchiveTotals marker) {
+        if (marker.cycle != cycle || marker.count < 2) {
+            return null;
+        }
+        try (PlainReader reader = new PlainReader(folder, marker, blockBytes / 4)) {
+            ArchiveTotals end = marker.copy();
+            end.end = reader.provenEnd();
+            return end;
+        } catch (PlainReader.Unclear unclear) {
+            return null;
         }
     }
 

@@ -63,6 +63,9 @@ import org.jspecify.annotations.Nullable;
  */
 public final class StreamArchive implements ArchiveAppender, ArchiveCopy.Source {
 
+    /** The longest tail that opens no files. */
+    private static final int PLAIN_EVENTS_MAX = 1_000;
+
     private final Archive archive;
     private final StreamId id;
     private final int stripe;
@@ -70,6 +73,9 @@ public final class StreamArchive implements ArchiveAppender, ArchiveCopy.Source 
     private final KnownDirectory directory;
     private final OpenFiles files;
     private final Holes holes = new Holes();
+
+    /** A plain read leaves no open files that would tell of it. */
+    private volatile boolean isUsed;
 
     /** Held during every call that writes, and while the end is searched for. */
     private final Object writing = new Object();
@@ -177,6 +183,9 @@ public final class StreamArchive implements ArchiveAppender, ArchiveCopy.Source 
 
     @Override
     public void open() {
+        if (!isUsed) {
+            isUsed = true;
+        }
         if (!opened) {
             synchronized (writing) {
                 if (!opened) {
@@ -213,8 +222,9 @@ public final class StreamArchive implements ArchiveAppender, ArchiveCopy.Source 
     /** Finds the end that the files prove, at the first use and after some were lost. */
     private void recover() {
         proveFolder();
-        ArchiveTotals known = opened ? view.end() : CleanClose.read(folder.path());
-        ArchiveTotals found = recovery().run();
+        ArchiveTotals marker = CleanClose.read(folder.path());
+        ArchiveTotals known = opened ? view.end() : marker;
+        ArchiveTotals found = recovery().run(marker);
         if (known != null && found.last.isBefore(known.last)) {
             shortened(known, found);
         }
@@ -247,9 +257,11 @@ public final class StreamArchive implements ArchiveAppender, ArchiveCopy.Source 
         if (view.isEmpty()) {
             publish(end, MissingFiles.all(end), EndMark.NONE);
         } else {
-            try (ReaderLease lease = files.lease()) {
-                publish(end, MissingFiles.find(lease, 0, Pruning.noted(path())), EndMark.of(lease, end));
-            }
+            record Ends(MissingFiles missing, EndMark mark) {}
+            Function<ReaderLease, Ends> find =
+                    lease -> new Ends(MissingFiles.find(lease, 0, Pruning.noted(path())), EndMark.of(lease, end));
+            Ends ends = Objects.requireNonNullElseGet(files.readPlainly(find), () -> files.read(find));
+            publish(end, ends.missing, ends.mark);
         }
         writer.startAt(end);
         inDoubt = false;
@@ -334,6 +346,14 @@ public final class StreamArchive implements ArchiveAppender, ArchiveCopy.Source 
 
     @Override
     public ArchivePage readReverse(Position before, Position from, int eventsMax, int bytesMax, @Nullable Sieve sieve) {
+        open();
+        if (sieve == null && eventsMax <= PLAIN_EVENTS_MAX && before.isAfter(readableThrough())) {
+            ArchivePage newest = files.readPlainly(lease ->
+                    new ArchiveRead(lease, id.generation(), stripe).reverse(before, from, eventsMax, bytesMax, null));
+            if (newest != null && newest.gaps().isEmpty()) {
+                return newest;
+            }
+        }
         return page(from.previous(), before.previous(), read -> read.reverse(before, from, eventsMax, bytesMax, sieve));
     }
 
@@ -362,7 +382,10 @@ public final class StreamArchive implements ArchiveAppender, ArchiveCopy.Source 
 
     @Override
     public Map<Integer, List<StoredRequest>> producers() {
-        return hasProducers() ? read(Map::of, ProducerScan::run) : Map.of();
+        return hasProducers()
+                ? Objects.requireNonNullElseGet(
+                        files.readPlainly(ProducerScan::run), () -> read(Map::of, ProducerScan::run))
+                : Map.of();
     }
 
     @Override
@@ -620,6 +643,13 @@ public final class StreamArchive implements ArchiveAppender, ArchiveCopy.Source 
     public @Nullable ArchiveTotals beforeLostFiles() {
         boolean areLost = removed().stream().anyMatch(gap -> gap.reason() == Gap.Reason.DAMAGED);
         return areLost && !id.name().isShared() ? Pruning.noted(path()) : null;
+    }
+
+    /** True if the archive was read or written since the last call. */
+    public boolean takeUse() {
+        boolean was = isUsed;
+        isUsed = false;
+        return was;
     }
 
     /** Closes the files unless somebody uses them; false if somebody does. */

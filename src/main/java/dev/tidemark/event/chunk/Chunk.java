@@ -27,7 +27,15 @@ public final class Chunk {
     private final int slabLength;
     private final List<byte[]> blocks;
 
+    /** Null if the columns have the slab. */
+    private final @Nullable PackedSlab packed;
+
     Chunk(Columns columns, int count, int slabLength, List<byte[]> blocks) {
+        this(columns, count, slabLength, blocks, null);
+    }
+
+    Chunk(Columns columns, int count, int slabLength, List<byte[]> blocks, @Nullable PackedSlab packed) {
+        this.packed = packed;
         this.blocks = blocks;
         this.columns = columns;
         this.count = count;
@@ -50,7 +58,12 @@ public final class Chunk {
 
     /** Bytes on the heap: the slab and the columns as allocated, used or not. */
     public long heapBytes() {
-        return columns.heapBytes() + bytesOf(blocks);
+        return columns.heapBytes() + bytesOf(blocks) + (packed == null ? 0 : packed.heapBytes);
+    }
+
+    /** The same while somebody holds the slab. */
+    long readBytes() {
+        return heapBytes() + (packed == null ? 0 : slabLength);
     }
 
     static long bytesOf(List<byte[]> blocks) {
@@ -68,7 +81,7 @@ public final class Chunk {
 
     /** The slab itself, not a copy; callers must only read it. */
     public byte[] slab() {
-        return columns.slab;
+        return packed == null ? columns.slab : packed.of(this);
     }
 
     public long ms(int i) {
@@ -154,7 +167,7 @@ public final class Chunk {
     /** A copy of the payload. */
     public byte[] payload(int i) {
         int start = columns.payloadStart[i];
-        return java.util.Arrays.copyOfRange(columns.slab, start, start + payloadLength(i));
+        return java.util.Arrays.copyOfRange(slab(), start, start + payloadLength(i));
     }
 
     /** Start of the event's JSON object in the slab. */
@@ -201,17 +214,17 @@ public final class Chunk {
 
     /** Length of the cursor's text in an event's JSON object. */
     public int cursorAt(int i) {
-        return EventJson.cursorAt(columns.slab, columns.jsonStart[i]);
+        return EventJson.cursorAt(slab(), columns.jsonStart[i]);
     }
 
     /** Length of that cursor. */
     public int cursorLength(int i) {
-        return EventJson.cursorLength(columns.slab, columns.jsonStart[i]);
+        return EventJson.cursorLength(slab(), columns.jsonStart[i]);
     }
 
     /** The cursor behind an event, as its JSON object names it. */
     public Cursor cursor(int i) {
-        String text = new String(columns.slab, cursorAt(i), cursorLength(i), StandardCharsets.US_ASCII);
+        String text = new String(slab(), cursorAt(i), cursorLength(i), StandardCharsets.US_ASCII);
         return Objects.requireNonNull(Cursor.parseOrNull(text), text);
     }
 

@@ -9,6 +9,7 @@ import dev.tidemark.event.id.Generation;
 import dev.tidemark.event.id.Position;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -56,6 +57,11 @@ public final class ChunkBuilder {
     /** A builder for the events that a reader is given, in any order. */
     public static ChunkBuilder inGivenOrder(Generation generation, int events, int slabBytes) {
         return new ChunkBuilder(Order.GIVEN, new Columns(generation, 0, events, slabBytes));
+    }
+
+    /** A builder for stripe 0 that writes into a borrowed slab, or into a larger one. It must end with {@link #sealWithoutSlab}. */
+    public static ChunkBuilder over(byte[] slab, Generation generation, int events) {
+        return new ChunkBuilder(Order.ID, new Columns(generation, 0, events, slab));
     }
 
     public int count() {
@@ -298,6 +304,21 @@ public final class ChunkBuilder {
         boolean fits = isNearly(count, columns.ms.length) && isNearly(slabLength, columns.slab.length);
         Columns cut = fits ? columns : new Columns(columns, count, slabLength, slabLength, columns.optional);
         return new Chunk(cut, count, slabLength, blocks);
+    }
+
+    /**
+     * Finishes a chunk that keeps only a block of its events.
+     *
+     * @param isForFold true if that is one of the {@link Chunk#blocks}
+     * @param slab writes the same slab again, on any thread
+     */
+    public Chunk sealWithoutSlab(byte[] block, boolean isForFold, Function<Chunk, byte[]> slab) {
+        return new Chunk(
+                new Columns(columns, count, 0, 0, columns.optional),
+                count,
+                slabLength,
+                isForFold ? List.of(block) : List.of(),
+                new PackedSlab(isForFold ? 0 : block.length, slab));
     }
 
     private static boolean isNearly(int used, int room) {

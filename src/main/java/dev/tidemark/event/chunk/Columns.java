@@ -33,6 +33,9 @@ final class Columns {
 
     private static final @Nullable String[] NO_TYPES = {};
     private static final @Nullable EventExtras[] NO_EXTRAS = {};
+    private static final long[] NO_LONGS = {};
+    private static final int[] NO_INTS = {};
+    private static final byte[] NO_BYTES = {};
 
     final int optional;
     final Generation generation;
@@ -61,24 +64,28 @@ final class Columns {
 
     /** Empty columns. */
     Columns(Generation generation, int stripe, int events, int slabBytes) {
+        this(generation, stripe, events, slabBytes == 0 ? NO_BYTES : new byte[slabBytes]);
+    }
+
+    Columns(Generation generation, int stripe, int events, byte[] slab) {
         this.generation = generation;
         this.stripe = stripe;
         optional = 0;
         stripes = null;
-        ms = new long[events];
-        seq = new long[events];
+        ms = events == 0 ? NO_LONGS : new long[events];
+        seq = events == 0 ? NO_LONGS : new long[events];
         entryMs = null;
         entrySeq = null;
-        ordinal = new long[events];
+        ordinal = events == 0 ? NO_LONGS : new long[events];
         time = null;
         type = null;
         extras = null;
-        flags = new byte[events];
-        payloadStart = new int[events];
-        payloadThrough = new int[events];
-        jsonStart = new int[events];
-        jsonLength = new int[events];
-        slab = new byte[slabBytes];
+        flags = events == 0 ? NO_BYTES : new byte[events];
+        payloadStart = events == 0 ? NO_INTS : new int[events];
+        payloadThrough = events == 0 ? NO_INTS : new int[events];
+        jsonStart = events == 0 ? NO_INTS : new int[events];
+        jsonLength = events == 0 ? NO_INTS : new int[events];
+        this.slab = slab;
     }
 
     /** The rows of {@code from} in arrays of other sizes, with the optional columns that {@code wanted} names. */
@@ -86,21 +93,22 @@ final class Columns {
         generation = from.generation;
         stripe = from.stripe;
         optional = wanted;
+        boolean isSame = events == from.ms.length;
         stripes = (wanted & STRIPES) == 0 ? null : resized(from.stripes, events, from.stripe);
-        ms = Arrays.copyOf(from.ms, events);
-        seq = Arrays.copyOf(from.seq, events);
+        ms = isSame ? from.ms : Arrays.copyOf(from.ms, events);
+        seq = isSame ? from.seq : Arrays.copyOf(from.seq, events);
         boolean entry = (wanted & ENTRY) != 0;
         entryMs = entry ? Arrays.copyOf(from.entryMs == null ? from.ms : from.entryMs, events) : null;
         entrySeq = entry ? Arrays.copyOf(from.entrySeq == null ? from.seq : from.entrySeq, events) : null;
-        ordinal = Arrays.copyOf(from.ordinal, events);
+        ordinal = isSame ? from.ordinal : Arrays.copyOf(from.ordinal, events);
         time = (wanted & TIME) == 0 ? null : resized(from.time, events);
         type = (wanted & TYPE) == 0 ? null : Arrays.copyOf(from.type == null ? NO_TYPES : from.type, events);
         extras = (wanted & EXTRAS) == 0 ? null : Arrays.copyOf(from.extras == null ? NO_EXTRAS : from.extras, events);
-        flags = Arrays.copyOf(from.flags, events);
-        payloadStart = Arrays.copyOf(from.payloadStart, events);
-        payloadThrough = Arrays.copyOf(from.payloadThrough, events);
-        jsonStart = Arrays.copyOf(from.jsonStart, events);
-        jsonLength = Arrays.copyOf(from.jsonLength, events);
+        flags = isSame ? from.flags : Arrays.copyOf(from.flags, events);
+        payloadStart = isSame ? from.payloadStart : Arrays.copyOf(from.payloadStart, events);
+        payloadThrough = isSame ? from.payloadThrough : Arrays.copyOf(from.payloadThrough, events);
+        jsonStart = isSame ? from.jsonStart : Arrays.copyOf(from.jsonStart, events);
+        jsonLength = isSame ? from.jsonLength : Arrays.copyOf(from.jsonLength, events);
         if (slabBytes == from.slab.length) {
             slab = from.slab;
         } else {

@@ -16,14 +16,14 @@ public final class Pinned {
     /** Bytes of the chunks of the slices. Each slab counts once. */
     public static long bytes(List<Slice> slices) {
         if (slices.size() <= 1) {
-            return slices.isEmpty() ? 0 : slices.get(0).chunk().heapBytes();
+            return slices.isEmpty() ? 0 : slices.get(0).chunk().readBytes();
         }
         IdentityHashMap<byte[], Chunk> seen = new IdentityHashMap<>(4);
         Chunk last = null;
         long bytes = 0;
         for (Slice slice : slices) {
             Chunk chunk = slice.chunk();
-            bytes += chunk != last && seen.put(chunk.slab(), chunk) == null ? chunk.heapBytes() : 0;
+            bytes += chunk != last && seen.put(chunk.slab(), chunk) == null ? chunk.readBytes() : 0;
             last = chunk;
         }
         return bytes;

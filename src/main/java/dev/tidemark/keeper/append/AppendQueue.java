@@ -1,6 +1,7 @@
 package dev.tidemark.keeper.append;
 
 import com.google.errorprone.annotations.CanIgnoreReturnValue;
+import dev.tidemark.block.Block;
 import dev.tidemark.event.StoredRequest;
 import dev.tidemark.event.id.Position;
 import dev.tidemark.event.id.Problem;
@@ -13,12 +14,14 @@ import dev.tidemark.keeper.stripe.Reconnect;
 import dev.tidemark.keeper.stripe.StripeContext;
 import dev.tidemark.keeper.stripe.StripeKeeper;
 import dev.tidemark.livelog.StripeAppender;
+import dev.tidemark.stream.StripeSnapshot;
 import io.vertx.core.Future;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Deque;
 import java.util.List;
+import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -31,6 +34,9 @@ import org.slf4j.LoggerFactory;
 public final class AppendQueue {
     private static final Logger LOG = LoggerFactory.getLogger(AppendQueue.class);
 
+    /** Pause before Redis gets an append again that it had no memory for. */
+    private static final long BOUNCED_NS = 100_000_000;
+
     private final StripeContext context;
     private final KeeperLoop loop;
     private final ProducerTable producers;
@@ -41,6 +47,11 @@ public final class AppendQueue {
     private long inFlightBytes;
     private int inFlightEvents;
     private long heapBytes;
+
+    /** The room that the first waiting append lacks; null if that may be tried. */
+    private @Nullable RefusedFor lacking;
+
+    private long retryAtNs;
 
     public AppendQueue(StripeContext context) {
         this.context = context;
@@ -90,9 +101,17 @@ public final class AppendQueue {
                         && inFlightBytes + append.bytes <= loop.limits.inFlightBytesMax());
         RefusedFor full = fits ? takeRoom(append) : RefusedFor.IN_FLIGHT;
         if (full != null) {
-            refuse(append, full);
+            if (!waitsForRoom(append, full, 0)) {
+                refuse(append, full);
+            }
             return false;
         }
+        if (append.bounced != null) {
+            // Nothing is in flight, so all bounced appends go again in their order.
+            append.bounced = null;
+            waiting.forEach(later -> later.bounced = null);
+        }
+        append.sinceNs = append.isDelayed ? context.clock.monotonicNs() : append.sinceNs;
         if (!numbering.number(append)) {
             heapBytes -= append.heapBytes();
             loop.memory.budget.giveBack(append.heapBytes(), append.liveLogBytes(), redisShare);
@@ -108,8 +127,11 @@ public final class AppendQueue {
         return true;
     }
 
-    /** False while the stream's last event isn't certain, and the append depends on that. All do if that may be the finish, or bring a sequence. One that must be refused needn't wait. */
+    /** False while room is lacking. Also while the stream's last event isn't certain, and the append depends on that. All do if that may be the finish, or bring a sequence. One that must be refused needn't wait. */
     public boolean mayGo(PendingAppend append) {
+        if (lacking != null || (append.bounced != null && !inFlight.isEmpty())) {
+            return false;
+        }
         PendingAppend last = inFlight.peekLast();
         if (last != null && (last.finishes || last.order.sequence() != null || append.order.sequence() != null)) {
             return false;
@@ -177,6 +199,7 @@ public final class AppendQueue {
 
     /** Removes all appends in flight, and returns them in order. */
     public List<PendingAppend> landAll() {
+        failBounced();
         List<PendingAppend> all = List.copyOf(inFlight);
         all.forEach(this::land);
         return all;
@@ -216,6 +239,78 @@ public final class AppendQueue {
 
     public void stored(PendingAppend append) {
         producers.stored(append);
+        loop.room.stored();
+        failBounced();
+    }
+
+    /** Notes the packs of an append that is sent now. Redis's allocator rounds their sizes up. */
+    public void packed(PendingAppend append) {
+        long packedBytes = 0;
+        for (Block pack : append.entries.packs()) {
+            packedBytes += 2L * pack.bytes().length;
+        }
+        if (packedBytes > 0 && packedBytes < append.liveLogBytes()) {
+            loop.memory.budget.packed(append.liveLogBytes() - packedBytes, redisShare);
+        }
+    }
+
+    // ---- waiting for room ----
+
+    /** Lets an append wait before all that came after it, if folds may make room in time. */
+    private boolean waitsForRoom(PendingAppend append, RefusedFor full, long pauseNs) {
+        if (!mayWaitFor(full, append)) {
+            return false;
+        }
+        lacking = full;
+        retryAtNs = context.clock.monotonicNs() + pauseNs;
+        loop.counters.redisWaits.add(full == RefusedFor.REDIS_MEMORY ? 1 : 0);
+        Deque<PendingAppend> earlier = new ArrayDeque<>(0);
+        while (!waiting.isEmpty() && isBefore(waiting.element(), append, pauseNs > 0)) {
+            earlier.push(waiting.remove());
+        }
+        delay(append);
+        waitFirst(append);
+        earlier.forEach(waiting::addFirst);
+        return true;
+    }
+
+    private static boolean isBefore(PendingAppend waits, PendingAppend append, boolean wasSent) {
+        return wasSent
+                ? waits.bounced != null
+                : !append.isDelayed && waits.isDelayed && waits.arrivedNs - append.arrivedNs < 0;
+    }
+
+    private boolean mayWaitFor(RefusedFor full, PendingAppend append) {
+        return (full == RefusedFor.MEMORY || full == RefusedFor.REDIS_MEMORY)
+                && loop.room.mayWait(append.arrivedNs)
+                && loop.memory.budget.mayWait(append.unsentBytes());
+    }
+
+    private void delay(PendingAppend append) {
+        loop.counters.delayed.add(append.isDelayed ? 0 : 1);
+        append.isDelayed = true;
+    }
+
+    /** Lets an append wait that Redis had no memory for. False if it must be refused. An import has used up its ids. */
+    public boolean bounce(PendingAppend append, Problem refusal) {
+        if (append.isAnswered()
+                || append.events.get(0).importId() != null
+                || !context.published.isReachable
+                || !waitsForRoom(append, RefusedFor.REDIS_MEMORY, BOUNCED_NS)) {
+            return false;
+        }
+        append.bounced = refusal;
+        append.minted(List.of());
+        return true;
+    }
+
+    /** Refuses the bounced appends, because a later one is stored, or may be. Another try would change their order. */
+    private void failBounced() {
+        while (!waiting.isEmpty() && waiting.element().bounced != null) {
+            PendingAppend append = takeWaiting();
+            loop.counters.refused(RefusedFor.REDIS_MEMORY, context.clock.monotonicNs());
+            append.fail(Objects.requireNonNull(append.bounced));
+        }
     }
 
     // ---- waiting ----
@@ -226,23 +321,37 @@ public final class AppendQueue {
         boolean fits = waiting.size() < loop.limits.waitingMax()
                 && waitingBytes + append.bytes <= loop.limits.inFlightBytesMax();
         long held = context.heldBytes + heapBytes;
-        boolean hasMemory = fits
-                && (loop.memory.budget.hasRoomFor(append.heapBytes(), held)
-                        || loop.memory.makesRoomFor(append.heapBytes(), held));
-        if (!hasMemory) {
-            refuse(append, fits ? RefusedFor.MEMORY : RefusedFor.IN_FLIGHT);
-            return false;
+        RefusedFor full = fits ? lacking : RefusedFor.IN_FLIGHT;
+        if (full == null
+                && !loop.memory.budget.hasRoomFor(append.heapBytes(), held)
+                && !loop.memory.makesRoomFor(append.heapBytes(), held)) {
+            full = RefusedFor.MEMORY;
+        }
+        if (full != null) {
+            if (!mayWaitFor(full, append)) {
+                refuse(append, full);
+                return false;
+            }
+            delay(append);
         }
         waiting.addLast(append);
-        waitingBytes += append.bytes;
-        hold(append.heapBytes());
+        countWaiting(append, 1);
         return true;
     }
 
     private void waitFirst(PendingAppend append) {
         waiting.addFirst(append);
-        waitingBytes += append.bytes;
-        hold(append.heapBytes());
+        countWaiting(append, 1);
+    }
+
+    /** @param sign 1 as the wait begins, and -1 as it ends */
+    private void countWaiting(PendingAppend append, int sign) {
+        waitingBytes += sign * append.bytes;
+        if (append.isDelayed) {
+            loop.memory.budget.waitingChanged(sign * append.unsentBytes());
+        } else {
+            hold(sign * append.heapBytes());
+        }
     }
 
     /** The next append that waits for the stripe; null if there is none. */
@@ -253,8 +362,8 @@ public final class AppendQueue {
 
     public PendingAppend takeWaiting() {
         PendingAppend append = waiting.remove();
-        waitingBytes -= append.bytes;
-        hold(-append.heapBytes());
+        countWaiting(append, -1);
+        lacking = waiting.isEmpty() ? null : lacking;
         return append;
     }
 
@@ -280,7 +389,7 @@ public final class AppendQueue {
     @Nullable
     public PendingAppend nextReady() {
         // Nobody overtakes an append that waits until nothing is in flight.
-        boolean mayOvertake = waiting.isEmpty() || mayGo(waiting.element());
+        boolean mayOvertake = waiting.isEmpty() || (waiting.element().bounced == null && mayGo(waiting.element()));
         return context.published.isReachable && mayOvertake
                 ? producers.nextReady(context.nowMs(), context.clock.monotonicNs())
                 : null;
@@ -301,7 +410,10 @@ public final class AppendQueue {
     public Future<Void> restoreHistory(StripeAppender appender, Position watermark) {
         producers.restoring();
         List<StoredRequest> live = new ArrayList<>();
-        return context.read(appender, watermark, Position.MAX, event -> {
+        // Without unfolded events the range is empty, and costs no command.
+        StripeSnapshot memory = context.stream.snapshot(context.stripe.index());
+        Position through = memory.hasWindow() || memory.tail().isAfter(watermark) ? Position.MAX : watermark;
+        return context.read(appender, watermark, through, event -> {
                     StoredRequest request = StoredRequest.of(event);
                     if (request != null) {
                         live.add(request);
@@ -341,13 +453,16 @@ public final class AppendQueue {
     }
 
     /**
-     * Answers appends that have waited for too long. Those in flight stay, and their outcome is still found out.
+     * Answers appends that have waited for too long. Those in flight stay, and their outcome is still found out. Lets those be tried
+     * again that wait for room.
      *
      * @param waitMs longest time that an append waits for the stripe
      * @param why the obstacle, for people; empty if unknown
      */
     public void expire(long waitMs, String why) {
-        while (!waiting.isEmpty() && context.sinceMs(waiting.element().sinceNs) > waitMs) {
+        long roomMs = waiting.isEmpty() || !waiting.element().isDelayed ? 0 : loop.limits.roomMs();
+        lacking = context.clock.monotonicNs() - retryAtNs < 0 ? lacking : null;
+        while (!waiting.isEmpty() && context.sinceMs(waiting.element().sinceNs) > waitMs + roomMs) {
             PendingAppend append = takeWaiting();
             append.fail(notReady(append, why));
         }
@@ -361,7 +476,7 @@ public final class AppendQueue {
                             ? notReady(append, why)
                             : Problem.unavailable(Stored.UNKNOWN, "the live log didn't answer in time"));
         }
-        producers.expire(answerMs, context.clock.monotonicNs());
+        producers.expire(answerMs + roomMs, context.clock.monotonicNs());
     }
 
     private static Problem notReady(PendingAppend append, String why) {

@@ -42,6 +42,16 @@ public final class PendingAppend {
     /** Monotonic time at which the present wait began. */
     long sinceNs;
 
+    /** Monotonic time at which the keeper got the append. */
+    final long arrivedNs;
+
+    /** True once the append has waited for room, or after one that did. */
+    boolean isDelayed;
+
+    /** Redis's refusal of the last try, while the append waits for the next one. */
+    @Nullable
+    Problem bounced;
+
     private final Promise<Appends.Appended> promise;
 
     /** The events with the ids of the present try; empty before they are minted. */
@@ -80,6 +90,7 @@ public final class PendingAppend {
         this.expectedEnd = expectedEnd;
         this.order = order;
         this.sinceNs = sinceNs;
+        this.arrivedNs = sinceNs;
         this.promise = promise;
         long sum = 0;
         for (NewEvent event : events) {
@@ -94,6 +105,11 @@ public final class PendingAppend {
      */
     long heapBytes() {
         return 3 * bytes + HEAP_BYTES_AN_EVENT * events.size();
+    }
+
+    /** Heap bytes before there is a command. */
+    long unsentBytes() {
+        return heapBytes() - 2 * bytes;
     }
 
     /** Bytes that the entries take in Redis, roughly. */

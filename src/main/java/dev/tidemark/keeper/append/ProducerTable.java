@@ -348,12 +348,12 @@ final class ProducerTable {
         return turns.isEmpty() && waiting == 0;
     }
 
-    /** True if an earlier try of the same request may be stored, because its outcome or the history isn't known. */
+    /** True if an earlier try of the same request may be stored, because it is remembered, or its outcome or the history isn't known. */
     boolean mayBeStored(PendingAppend append) {
         if (append.request == null) {
             return false;
         }
-        if (knowledge != Knowledge.WHOLE) {
+        if (knowledge != Knowledge.WHOLE || (!append.underWay && isRemembered(append.request.producer()))) {
             return true;
         }
         Turn turn = turns.get(writer(append));
@@ -361,6 +361,11 @@ final class ProducerTable {
         return underWay != null
                 && underWay != append
                 && request(underWay).producer().equals(append.request.producer());
+    }
+
+    private boolean isRemembered(Producer producer) {
+        WriterRequests known = history.find(producer, 0);
+        return known != null && known.epoch() == producer.epoch() && producer.seq() <= known.newestSeq();
     }
 
     /** The value of {@code stored} for an append that wasn't sent. */
@@ -378,7 +383,7 @@ final class ProducerTable {
             return;
         }
         List<PendingAppend> late = take(unknown, append -> ageMs(append, nowNs) > limits.openMs());
-        failAll(late, "what was stored before of the same producer couldn't be found out in time");
+        failAll(late, "the stream is still being opened; try again");
         late = new ArrayList<>();
         for (Turn turn : turns.values()) {
             late.addAll(take(turn.waiting, append -> ageMs(append, nowNs) > waitMs));

@@ -15,6 +15,7 @@ import dev.tidemark.keeper.append.EventNumbering;
 import dev.tidemark.keeper.append.PendingAppend;
 import dev.tidemark.keeper.append.Refusals;
 import dev.tidemark.livelog.LiveLogException;
+import dev.tidemark.livelog.NewEntries;
 import dev.tidemark.livelog.StripeAppender;
 import dev.tidemark.stream.StartLoss;
 import io.vertx.core.Future;
@@ -138,7 +139,9 @@ public final class StripeKeeper extends StripeOwner {
             part();
             enqueue(append);
         } else if (queue.prepare(append, numbering)) {
-            appender.append(context.stripe, numbering.entries(append, appender))
+            NewEntries entries = numbering.entries(append, appender);
+            queue.packed(append);
+            appender.append(context.stripe, entries)
                     .onComplete(answer -> guard(List.of(append), () -> {
                         if (answer.succeeded()) {
                             acknowledged(append);
@@ -237,7 +240,12 @@ public final class StripeKeeper extends StripeOwner {
             afterAnswer();
         } else if (queue.land(append)) {
             numbering.refused(append, queue.inFlight().isEmpty());
-            append.fail(Refusals.refused(failure));
+            Problem refusal = Refusals.refused(failure);
+            if (failure.kind() == LiveLogException.Kind.OUT_OF_MEMORY && queue.bounce(append, refusal)) {
+                afterAnswer();
+                return;
+            }
+            append.fail(refusal);
             if (failure.kind() == LiveLogException.Kind.OUT_OF_MEMORY) {
                 loop.counters.refused(RefusedFor.REDIS_MEMORY, loop.clock.monotonicNs());
             } else if (failure.kind() == LiveLogException.Kind.NOT_SENT && loop.appender() == null) {
@@ -325,6 +333,7 @@ public final class StripeKeeper extends StripeOwner {
 
     private void opened(StripeOpening found) {
         found.noteNewest();
+        context.published.liveLogAtOpening = found.liveLog();
         if (found.finish != null) {
             stream.finished(found.finish);
         }

@@ -34,10 +34,14 @@ import org.slf4j.LoggerFactory;
 public final class StripeMemory {
     private static final Logger LOG = LoggerFactory.getLogger(StripeMemory.class);
 
+    /** Bounds the time for which the keeper copies the events of one read. */
+    private static final long REMEMBERED_BYTES_MAX = 8 << 20;
+
     private final StripeContext context;
     private final KeeperStream stream;
     private final int index;
     private final AppendQueue queue;
+    private final TailDepth depth;
 
     /** The final events, in id order. */
     private @Nullable ChunkLog timeline;
@@ -71,6 +75,7 @@ public final class StripeMemory {
         this.stream = context.stream;
         this.index = context.stripe.index();
         this.queue = queue;
+        this.depth = new TailDepth(context);
     }
 
     // ---- opening and end ----
@@ -218,12 +223,16 @@ public final class StripeMemory {
     /** Takes acknowledged events, the newest of the stripe. Others see them only after {@link #publish}. */
     void store(List<Event> acknowledged) {
         acknowledged.forEach(this::store);
-        releaseFolded(stream.settings().tailCapacity());
+        releaseFolded(depth.events());
         usedNs = context.clock.monotonicNs();
     }
 
     /** Takes the events of an append. Large packs stay with them if the fold can write these as they are. */
     void store(NewEntries acknowledged) {
+        if (staysPacked(acknowledged)) {
+            storePacked(acknowledged);
+            return;
+        }
         List<Event> events = acknowledged.events();
         int at = 0;
         for (Block pack : acknowledged.packs()) {
@@ -235,6 +244,27 @@ public final class StripeMemory {
             }
         }
         store(at == 0 ? events : events.subList(at, events.size()));
+    }
+
+    private boolean staysPacked(NewEntries entries) {
+        return window == null
+                && PackedChunks.suits(entries, stream.settings())
+                && depth.isUnread()
+                && context.loop.memory.budget.isWorthPacking();
+    }
+
+    private void storePacked(NewEntries acknowledged) {
+        int at = 0;
+        for (Block pack : acknowledged.packs()) {
+            timeline()
+                    .add(context.loop.packed.chunk(
+                            stream.id().generation(),
+                            pack,
+                            acknowledged.events().subList(at, at + pack.count())));
+            at += pack.count();
+        }
+        acknowledged.events().forEach(this::note);
+        store(List.of());
     }
 
     /** Takes a loss of an adopted stream. Readers pass its end also if no event follows. */
@@ -251,6 +281,10 @@ public final class StripeMemory {
             window.arrivals().add(event, stream.settings());
             context.loop.counters.lateRescued.add(event.late() ? 1 : 0);
         }
+        note(event);
+    }
+
+    private void note(Event event) {
         frontier().acknowledged(event);
         lastEvent = Position.max(lastEvent, event.id());
         // Unfolded events that a start finds may have lower ordinals than folded ones.
@@ -411,7 +445,7 @@ public final class StripeMemory {
         watermark = Position.max(watermark, newWatermark);
         context.published.folded = watermark;
         archivedOrdinal = Math.max(archivedOrdinal, newArchivedOrdinal);
-        if (releaseFolded(stream.settings().tailCapacity())) {
+        if (releaseFolded(depth.events())) {
             publish();
         }
     }
@@ -441,6 +475,7 @@ public final class StripeMemory {
      * @param resting true if nothing is under way and there are no followers
      */
     void retireIfUnused(boolean resting) {
+        depth.age();
         if (context.published.isUsed || !resting) {
             context.published.isUsed = false;
             usedNs = context.clock.monotonicNs();
@@ -451,38 +486,40 @@ public final class StripeMemory {
                 publish();
             }
             releaseArrivals();
+        } else if (timeline != null && TailDepth.followsReaders(context) && releaseFolded(depth.events())) {
+            publish();
         }
     }
 
-    /**
-     * Takes the newest events back that a tail has found in the archive. Refuses them if there is more here already, if they don't join what
-     * comes next, or if they are too large.
-     */
-    void remember(List<Slice> newest) {
-        int count = Slice.count(newest);
-        if (window != null || hasUnfolded() || count <= timeline().count()) {
+    /** Takes folded events back that a read has found below memory. Refuses them if they don't join what is here, or if they are too large. */
+    void remember(List<Slice> found) {
+        ChunkLog chunks = timeline();
+        List<Slice> older = Slice.through(found, chunks.floor());
+        if (window != null || older.isEmpty() || !joins(older, chunks.floorOrdinal())) {
             return;
         }
-        Slice first = newest.get(0);
-        Slice last = newest.get(newest.size() - 1);
-        long before = first.chunk().ordinal(first.from()) - 1;
-        boolean joins = last.last().equals(frontier().tail())
-                && last.chunk().ordinal(last.to() - 1) == lastOrdinal
-                && before == lastOrdinal - count;
-        long bytes = Slice.jsonBytes(newest);
-        if (!joins || bytes > StripeOpening.NEWEST_BYTES || !context.loop.memory.budget.hasRoomFor(bytes, 0)) {
-            return;
+        long bytes = Slice.jsonBytes(older);
+        boolean isWanted = chunks.count() < depth.events()
+                ? bytes <= REMEMBERED_BYTES_MAX
+                : !hasUnfolded() && Slice.jsonBytes(found) <= StripeOpening.NEWEST_BYTES;
+        if (isWanted && context.loop.memory.budget.hasSpare(bytes)) {
+            chunks.addOlder(older, stream.settings());
+            usedNs = context.clock.monotonicNs();
+            publish();
         }
-        ChunkLog whole =
-                new ChunkLog(context.stripe, SliceMerge.Order.ID, first.first().previous(), before);
-        for (Slice slice : newest) {
+    }
+
+    /** True if events are folded, and their ordinals lead up to one without a hole. */
+    private boolean joins(List<Slice> older, long ordinal) {
+        long next = ordinal - Slice.count(older);
+        for (Slice slice : older) {
             for (int i = slice.from(); i < slice.to(); i++) {
-                whole.add(slice.chunk().event(i), stream.settings());
+                if (slice.chunk().ordinal(i) != ++next) {
+                    return false;
+                }
             }
         }
-        whole.seal();
-        timeline = whole;
-        publish();
+        return !older.get(older.size() - 1).last().isAfter(watermark);
     }
 
     /** Makes the oldest provisional events final now, if the stripe holds too many of them while memory or Redis is short. */

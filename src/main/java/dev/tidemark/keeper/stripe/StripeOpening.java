@@ -19,6 +19,7 @@ import dev.tidemark.livelog.LiveLogPage;
 import dev.tidemark.livelog.LiveLogState;
 import dev.tidemark.livelog.StripeAppender;
 import dev.tidemark.livelog.StripeAppender.Witness;
+import dev.tidemark.stream.FoldStatus;
 import io.vertx.core.Future;
 import java.util.ArrayDeque;
 import java.util.Deque;
@@ -35,11 +36,11 @@ import org.slf4j.LoggerFactory;
  */
 public final class StripeOpening {
     private static final Logger LOG = LoggerFactory.getLogger(StripeOpening.class);
-    /** Number of events to load, so that tails are answered from memory at once. */
+    /** Most events that are loaded. Where memory follows the readers, a short tail is enough of the folded ones. */
     private static final int NEWEST_EVENTS = 1_000;
 
     static final long NEWEST_BYTES = 1 << 20;
-    private static final int FIRST_PAGE = 8;
+
     private static final ArchivedState.Archived NOTHING =
             new ArchivedState.Archived(Position.ZERO, 0, 0, List.of(), Position.ZERO, null, Position.ZERO);
 
@@ -62,6 +63,7 @@ public final class StripeOpening {
 
     private long newestBytes;
     private @Nullable Event last;
+    private @Nullable LiveLogState key;
 
     public final ArchivedState.Archived archived;
     /** The newest entries, oldest first, without a hole; all unfolded ones if {@link #windowed}. */
@@ -182,6 +184,14 @@ public final class StripeOpening {
         acknowledged.certain(lost.equals(Position.ZERO) || wasCertain);
     }
 
+    /** See {@link dev.tidemark.stream.LiveStream#liveLogAtOpening}. */
+    FoldStatus.@Nullable LiveLog liveLog() {
+        boolean isPlain = context.stream.stripes() == 1 && !windowed && missingThrough.equals(Position.ZERO);
+        return isPlain && key != null && last != null && key.last().equals(last.entry())
+                ? new FoldStatus.LiveLog(key.first(), key.length(), key.bytes(), lastOrdinal)
+                : null;
+    }
+
     private boolean isLastKnown() {
         return reservation.acknowledged().isExact() && acknowledged.isCertain();
     }
@@ -201,6 +211,7 @@ public final class StripeOpening {
                 .startAbove()
                 .compose(there -> newestOrdinal(there).compose(newestOrdinal -> {
                     keyPosition = there.lastGenerated();
+                    key = there;
                     packed = there.packed();
                     lost = context.stream.createdHere() || finish != null
                             ? Position.ZERO
@@ -370,7 +381,7 @@ public final class StripeOpening {
     /** Reads backwards until enough is loaded; true if the whole live log was read. */
     private Future<Boolean> loadNewest(Position below) {
         // At first nobody knows how large the entries are.
-        int count = newest.isEmpty() ? FIRST_PAGE : StripeContext.PAGE;
+        int count = newest.isEmpty() ? TailDepth.SHORT : StripeContext.PAGE;
         return appender.rangeReverse(context.stripe, below, Position.ZERO, count)
                 .compose(page -> {
                     for (Event event : page.events()) {
@@ -378,7 +389,11 @@ public final class StripeOpening {
                         byte[] payload = event.payload();
                         newestBytes += ChunkBuilder.slabBytesMax(event.type(), payload, 0, payload.length);
                     }
-                    boolean enough = newest.size() >= NEWEST_EVENTS || newestBytes >= NEWEST_BYTES;
+                    boolean enough = newest.size() >= NEWEST_EVENTS
+                            || newestBytes >= NEWEST_BYTES
+                            || (TailDepth.followsReaders(context)
+                                    && !page.last().isAfter(archived.watermark())
+                                    && !newest.isEmpty());
                     return page.full() && !enough ? loadNewest(page.last()) : Future.succeededFuture(!page.full());
                 });
     }

@@ -57,7 +57,8 @@ class RedisRanges implements LiveLogReader {
 
     final PageWalk walk(StripeId stripe, Position start, Position bound, int count, boolean reverse) {
         PageWalk.Entries entries = (from, to, asked, down) -> fetch(stripe, from, to, asked, down);
-        return new PageWalk(entries, start, bound, count, reverse, sawPacks ? 1 : PageWalk.GROWTH);
+        int firstPart = count <= PageWalk.SHORT ? count : PageWalk.GROWTH;
+        return new PageWalk(entries, start, bound, count, reverse, sawPacks ? 1 : firstPart);
     }
 
     /** Runs a walk; the page comes on the link's event loop. */

@@ -85,7 +85,8 @@ public final class MergeRead implements PagedRead {
         return fill(page)
                 .recover(failure -> page.isEmpty()
                         ? Future.failedFuture(failure)
-                        : Future.succeededFuture(page.rising(MergePage.End.MORE)));
+                        : Future.succeededFuture(page.rising(MergePage.End.MORE)))
+                .onSuccess(read -> source.noteDepth(read.events()));
     }
 
     private Future<MergePage> fill(PageBuilder page) {

@@ -21,6 +21,8 @@ import java.util.List;
  * event in the live view, and up to the frontier in the sealed view. The read is complete only if it has covered that range.
  */
 public final class RangeRead implements Reads.Scan {
+    private static final int KEPT_DEPTH_MAX = 1_000;
+
     private final StreamSource source;
     private final PagedRead read;
     /** Greatest position that a cursor of this read may have. */
@@ -31,6 +33,9 @@ public final class RangeRead implements Reads.Scan {
 
     /** False if the start couldn't see all events of the range, because a part was away or not taken in yet. */
     private final boolean known;
+
+    /** Only the newest events go back to memory, and only if they were read before. A read of the history rarely comes again. */
+    private final int keptDepth;
 
     private long limit;
 
@@ -48,6 +53,7 @@ public final class RangeRead implements Reads.Scan {
         descending = request.descending();
         this.empty = empty;
         this.known = known;
+        keptDepth = Math.min(KEPT_DEPTH_MAX, source.stream().readDepth());
     }
 
     /**
@@ -234,6 +240,7 @@ public final class RangeRead implements Reads.Scan {
 
     private ReadPage page(MergePage page) {
         limit -= page.count();
+        source.noteRange(page.events(), keptDepth);
         boolean bounded = empty || page.end() == MergePage.End.REACHED;
         boolean end = bounded || limit == 0 || page.end() == MergePage.End.AWAY;
         boolean complete =

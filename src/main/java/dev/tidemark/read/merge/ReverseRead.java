@@ -196,7 +196,7 @@ public final class ReverseRead implements PagedRead {
     }
 
     /** Position of the event with that number, counted from 1. */
-    private static Position nth(List<Slice> events, int number) {
+    static Position nth(List<Slice> events, int number) {
         int left = number;
         for (Slice slice : events) {
             if (left <= slice.count()) {

@@ -38,8 +38,9 @@ public final class SeamRead {
         StreamSnapshot snapshot = source.snapshot();
         FoldStatus status = folds.apply(source.stream());
         boolean holdsAll = snapshot.floor().equals(Position.ZERO);
-        if (status.liveLog() != null || !snapshot.isOpen() || holdsAll) {
-            return Future.succeededFuture(of(source, status, status.liveLog()));
+        FoldStatus.LiveLog live = liveLog(source.stream(), status);
+        if (live != null || !snapshot.isOpen() || holdsAll) {
+            return Future.succeededFuture(of(source, status, live));
         }
         return source.liveState()
                 .map(seen -> of(
@@ -52,7 +53,12 @@ public final class SeamRead {
     /** The seam from the figures that are known here, at once. Any thread. */
     public Seam of(StreamSource source) {
         FoldStatus status = folds.apply(source.stream());
-        return of(source, status, status.liveLog());
+        return of(source, status, liveLog(source.stream(), status));
+    }
+
+    /** The live log as it was seen last; null if it never was. */
+    static FoldStatus.@Nullable LiveLog liveLog(LiveStream stream, FoldStatus status) {
+        return status.liveLog() == null ? stream.liveLogAtOpening() : status.liveLog();
     }
 
     private Seam of(StreamSource source, FoldStatus status, FoldStatus.@Nullable LiveLog live) {

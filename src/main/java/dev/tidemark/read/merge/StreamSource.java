@@ -1,8 +1,10 @@
 package dev.tidemark.read.merge;
 
+import com.google.errorprone.annotations.CanIgnoreReturnValue;
 import dev.tidemark.archive.ArchiveException;
 import dev.tidemark.archive.ArchivePage;
 import dev.tidemark.archive.ArchiveReader;
+import dev.tidemark.event.chunk.Slice;
 import dev.tidemark.event.filter.Filter;
 import dev.tidemark.event.filter.Sieve;
 import dev.tidemark.event.filter.Skipped;
@@ -27,6 +29,8 @@ import dev.tidemark.runtime.Workers;
 import dev.tidemark.stream.LiveStream;
 import dev.tidemark.stream.StartLoss;
 import dev.tidemark.stream.StreamSnapshot;
+import dev.tidemark.stream.StripeSnapshot;
+import dev.tidemark.stream.StripeTails;
 import io.vertx.core.Future;
 import java.util.ArrayList;
 import java.util.List;
@@ -51,6 +55,8 @@ public class StreamSource {
 
     private @Nullable ReadFigures figures;
     private @Nullable Sieve sieve;
+    private @Nullable StripeTails keepers;
+    private @Nullable LiveTail liveTail;
     private boolean catchingUp;
     private ClientMemory memory = UNLIMITED;
     /** The room of a read that collects events; null for one that passes each page on. */
@@ -85,6 +91,51 @@ public class StreamSource {
 
     public void drawOn(ClientMemory budget) {
         memory = budget;
+    }
+
+    /** Lets memory keep what is read below it, and lets short tails use the live log. */
+    public void keepWith(StripeTails tails, LiveTail live) {
+        keepers = tails;
+        liveTail = live;
+    }
+
+    /** See {@link StripeTails#found}. */
+    void keep(List<Slice> events) {
+        if (keepers != null) {
+            keepers.found(stream, events);
+        }
+    }
+
+    /** See {@link LiveTail#below}. */
+    Future<List<Slice>> liveTail(Position floor, int wanted) {
+        return liveTail == null ? Future.succeededFuture(List.of()) : liveTail.below(this, floor, wanted);
+    }
+
+    /** Notes how many events before the stream's end a page begins, with room for a reader that falls further behind. Gives that number. */
+    @CanIgnoreReturnValue
+    long noteDepth(List<Slice> page) {
+        if (page.isEmpty() || stream.stripes() > 1) {
+            return 0;
+        }
+        Slice first = page.get(0);
+        long depth = stream.snapshot(0).lastOrdinal() - first.chunk().ordinal(first.from()) + 1;
+        if (depth > 0 && depth <= stream.settings().tailCapacity()) {
+            stream.isReadTo(2 * (int) depth);
+        }
+        return depth;
+    }
+
+    /** Notes a page of a range, and has memory keep it if the two meet, and it begins no deeper than that. */
+    void noteRange(List<Slice> page, int keptDepth) {
+        long depth = noteDepth(page);
+        if (depth > 0 && depth <= keptDepth) {
+            StripeSnapshot held = stream.snapshot(0);
+            Slice last = page.get(page.size() - 1);
+            if (!page.get(0).first().isAfter(held.floor())
+                    && last.chunk().ordinal(last.to() - 1) >= held.floorOrdinal()) {
+                keep(page);
+            }
+        }
     }
 
     public ClientMemory memory() {

@@ -16,8 +16,7 @@ import io.vertx.core.Future;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
-import java.util.Optional;
-import java.util.concurrent.Executors;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -50,20 +49,6 @@ public final class TailRead {
         }
         return source.open()
                 .compose(opened -> opened ? read(source, n, view, bytesMax) : archived(source, n, bytesMax));
-    }
-
-    /** Reads the tail of an idle stream from its archive. Empty if that lacks something, so that the stream must be opened. */
-    public static Future<Optional<TailAnswer>> ofIdle(StreamSource source, int n, long bytesMax) {
-        Position last = source.archive().watermark();
-        ReverseRead read = new ReverseRead(source, last.next(), Position.ZERO, true);
-        return source.onWorker(Executors.callable(source.archive()::open))
-                .compose(opened -> n == 0
-                        ? Future.succeededFuture(new Deep(List.of(), true))
-                        : further(source, read, List.of(), n, bytesMax, true))
-                .map(deep -> (deep.complete || Slice.jsonBytes(deep.events) >= bytesMax)
-                                && !source.watermark().isBefore(last)
-                        ? Optional.of(fitted(source, deep.events, deep.complete, source.cursor(last), bytesMax))
-                        : Optional.empty());
     }
 
     /** Reads the newest events of the archive, because the live log is away. */
@@ -123,10 +108,27 @@ public final class TailRead {
             return Future.succeededFuture(fitted(source, events, whole && isAbove(loss, events, n), cursor, bytesMax));
         }
         Position before = Position.min(cut.floor, cut.end.through()).next();
-        ReverseRead below = new ReverseRead(source, before, Position.ZERO, true);
-        return further(source, below, events, missing, bytesMax - Slice.jsonBytes(events), whole)
+        return below(source, before, events, missing, bytesMax - Slice.jsonBytes(events), whole)
                 .map(deep ->
                         fitted(source, deep.events, deep.complete && isAbove(loss, deep.events, n), cursor, bytesMax));
+    }
+
+    private static Future<Deep> below(
+            StreamSource source, Position before, List<Slice> newer, int wanted, long bytesRoom, boolean complete) {
+        return source.liveTail(before.previous(), wanted).compose(older -> {
+            if (older.isEmpty()) {
+                return further(
+                        source,
+                        new ReverseRead(source, before, Position.ZERO, true),
+                        newer,
+                        wanted,
+                        bytesRoom,
+                        complete);
+            }
+            source.gave(Place.LIVE, Slice.count(older));
+            return Future.succeededFuture(
+                    new Deep(Stream.concat(older.stream(), newer.stream()).toList(), complete));
+        });
     }
 
     /** True if there are no events below those from memory. */
@@ -152,9 +154,9 @@ public final class TailRead {
     }
 
     /** The newest events, including those found below memory. */
-    private record Deep(List<Slice> events, boolean complete) {}
+    record Deep(List<Slice> events, boolean complete) {}
 
-    private static Future<Deep> further(
+    static Future<Deep> further(
             StreamSource source, ReverseRead read, List<Slice> newer, int wanted, long bytesRoom, boolean complete) {
         if (bytesRoom <= 0) {
             return Future.succeededFuture(new Deep(newer, false));
@@ -191,8 +193,7 @@ public final class TailRead {
                 && (problem.kind() == Problem.Kind.UNAVAILABLE || problem.kind() == Problem.Kind.DAMAGED);
     }
 
-    private static TailAnswer fitted(
-            StreamSource source, List<Slice> events, boolean complete, Cursor cursor, long bytesMax) {
+    static TailAnswer fitted(StreamSource source, List<Slice> events, boolean complete, Cursor cursor, long bytesMax) {
         List<Slice> fitting = fitting(events, bytesMax);
         if (spannedBytes(fitting) > TailAnswer.SMALL_BYTES_MAX) {
             source.need(Pinned.bytes(fitting));

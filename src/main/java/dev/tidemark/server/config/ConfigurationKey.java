@@ -186,6 +186,13 @@ public record ConfigurationKey<T>(String name, ValueForm<T> form, String default
     /** Time without appends and reads after which a stream that is folded completely gives back its memory and files. */
     public static final ConfigurationKey<Long> MEMORY_IDLE_AFTER =
             key("memory.idle_after", ValueForm.duration("1s", "24h"), "60s");
+    /** Longest wait of an append for room in memory or in Redis. */
+    public static final ConfigurationKey<Long> MEMORY_APPEND_WAIT = key(
+            "memory.append_wait",
+            text -> text.equals("0") ? 0L : ValueForm.duration("0s", "10s").read(text),
+            "2s");
+    /** The default of {@code tail_capacity} under which memory follows the readers. */
+    static final String BY_READERS = "auto";
     /** Number of event loops for keepers. */
     public static final ConfigurationKey<Integer> KEEPERS =
             key("keepers", ValueForm.countOrAuto(1, 64, KEEPERS_AUTO), "auto");
@@ -317,7 +324,12 @@ public record ConfigurationKey<T>(String name, ValueForm<T> form, String default
     static {
         for (Setting setting : Setting.common()) {
             String written = String.valueOf(setting.format(setting.defaultValue()));
-            STREAM_DEFAULTS.put(setting, key("streams.defaults." + setting.key(), setting::read, written));
+            String name = "streams.defaults." + setting.key();
+            STREAM_DEFAULTS.put(
+                    setting,
+                    setting == Setting.TAIL_CAPACITY
+                            ? key(name, text -> text.equals(BY_READERS) ? text : setting.read(text), BY_READERS)
+                            : key(name, setting::read, written));
         }
     }
 

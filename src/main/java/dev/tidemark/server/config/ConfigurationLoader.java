@@ -170,6 +170,7 @@ public final class ConfigurationLoader {
         for (Setting setting : Setting.common()) {
             values.put(setting, value(ConfigurationKey.streamDefault(setting)));
         }
+        values.remove(Setting.TAIL_CAPACITY, ConfigurationKey.BY_READERS);
         try {
             return StreamSettings.DEFAULT.with(values);
         } catch (IllegalArgumentException e) {

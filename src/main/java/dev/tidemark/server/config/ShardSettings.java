@@ -4,6 +4,7 @@ import dev.tidemark.adopt.sources.AdoptedSources;
 import dev.tidemark.archive.shared.QueueOptions;
 import dev.tidemark.cluster.LocalShards;
 import dev.tidemark.event.id.StreamName;
+import dev.tidemark.event.settings.Setting;
 import dev.tidemark.event.settings.Units;
 import dev.tidemark.keeper.KeeperLimits;
 import dev.tidemark.livelog.LiveLogKeys;
@@ -135,9 +136,13 @@ public final class ShardSettings {
                 adoption,
                 keepers,
                 KeeperLimits.of(
-                        get(ConfigurationKey.MEMORY_MAX),
-                        get(ConfigurationKey.ACCEPTANCE_MAX_BYTES),
-                        get(ConfigurationKey.MEMORY_IDLE_AFTER)),
+                                get(ConfigurationKey.MEMORY_MAX),
+                                get(ConfigurationKey.ACCEPTANCE_MAX_BYTES),
+                                get(ConfigurationKey.MEMORY_IDLE_AFTER))
+                        .with(
+                                get(ConfigurationKey.MEMORY_APPEND_WAIT),
+                                get(ConfigurationKey.streamDefault(Setting.TAIL_CAPACITY))
+                                        .equals(ConfigurationKey.BY_READERS)),
                 get(ConfigurationKey.FOLD_MAX_LAG),
                 get(ConfigurationKey.TAIL_TIMEOUT),
                 get(ConfigurationKey.ERASE_WITHIN),

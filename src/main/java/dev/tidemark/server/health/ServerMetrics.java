@@ -64,6 +64,10 @@ final class ServerMetrics {
                 "tidemark_memory_refused",
                 "Appends that Redis refused because it is over its memory limit",
                 counted.refused(RefusedFor.REDIS_MEMORY));
+        out.counter(
+                "tidemark_append_delayed",
+                "Appends that have waited for room in memory or in Redis",
+                counted.delayed.sum());
         out.counter("tidemark_late_rescued", "Late events that were stored and marked", counted.lateRescued.sum());
         out.counter(
                 "tidemark_times_refused",

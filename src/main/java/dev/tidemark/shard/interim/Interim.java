@@ -70,6 +70,11 @@ public final class Interim implements ArchivedState, RecordStore {
 
     /** Refuses a stream that may lack events, because the tier may have those. */
     @Override
+    public boolean isHere() {
+        return false;
+    }
+
+    @Override
     public Future<Archived> recover(LiveStream stream, int stripe) {
         EndText found = table.of(stream.id());
         Optional.ofNullable(found).ifPresent(table::woke);

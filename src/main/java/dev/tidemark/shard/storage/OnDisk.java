@@ -50,6 +50,11 @@ public class OnDisk implements Storage {
     private static final Logger LOG = LoggerFactory.getLogger(OnDisk.class);
     private static final long AUDIT_BEAT_MS = 500;
 
+    /** The part of the heap for inflated blocks of all shared queues. */
+    private static final int KEPT_BLOCKS_PART = 32;
+
+    private static final long KEPT_BLOCKS_BYTES_MAX = 64 << 20;
+
     final Ground ground;
     final YoungQueue young;
     final FoldWorkers fold;
@@ -261,9 +266,13 @@ public class OnDisk implements Storage {
     private void closeUnused() {
         Archive archives = ground.found().archive();
         archives.closeUnused();
+        young.queue()
+                .keepBlocks(Math.min(KEPT_BLOCKS_BYTES_MAX, ground.machine().heapBytes() / KEPT_BLOCKS_PART)
+                        / ground.options().shards());
         if (young.queue().exists()) {
-            archives.forgetClosed(
-                    stream -> young.queue().catalog().has(stream) && !streams().isAwake(stream.name()));
+            archives.forgetClosed(stream -> young.queue().catalog().has(stream)
+                    && !streams().isAwake(stream.name())
+                    && !young.idle().hasTail(stream.name()));
         }
     }
 

@@ -1,0 +1,97 @@
+package dev.tidemark.archive.shared;
+
+import dev.tidemark.archive.store.PayloadRead;
+import java.nio.ByteBuffer;
+import java.util.ArrayDeque;
+import java.util.Arrays;
+import java.util.Deque;
+import java.util.List;
+import java.util.Map;
+import java.util.NavigableMap;
+import java.util.TreeMap;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Inflated blocks of the shared queue that readers have needed lately. A block has the pieces of about a hundred streams, and readers of a
+ * fleet come to all of them. Proofs and checks never look here, because they must see the disk. Any thread.
+ */
+final class RecentBlocks {
+    private static final int FIXED_BYTES = 200;
+    private static final int ENTRY_BYTES = 16;
+
+    /** Entries that lie in one array. */
+    private static final class Inflated {
+        final long[] entries;
+        final int[] starts;
+        final int[] lengths;
+        final byte[] body;
+
+        @SuppressWarnings("ByteBufferBackingArray") // the starts have the offset
+        Inflated(List<PayloadRead.Payload> block) {
+            entries = new long[block.size()];
+            starts = new int[block.size()];
+            lengths = new int[block.size()];
+            body = block.get(0).bytes().array();
+            for (int i = 0; i < entries.length; i++) {
+                ByteBuffer bytes = block.get(i).bytes();
+                entries[i] = block.get(i).id().ms();
+                starts[i] = bytes.arrayOffset() + bytes.position();
+                lengths[i] = bytes.remaining();
+            }
+        }
+
+        long heapBytes() {
+            return FIXED_BYTES + body.length + (long) ENTRY_BYTES * entries.length;
+        }
+
+        @Nullable
+        ByteBuffer find(long entry) {
+            int i = Arrays.binarySearch(entries, entry);
+            return i < 0 ? null : ByteBuffer.wrap(body, starts[i], lengths[i]);
+        }
+    }
+
+    private final NavigableMap<Long, Inflated> byFirstEntry = new TreeMap<>();
+    private final Deque<Inflated> oldestFirst = new ArrayDeque<>();
+    private long bytes;
+    private long bytesMax;
+
+    /** Drops all blocks, and sets the limit for the next ones. */
+    synchronized void beginAnew(long limitBytes) {
+        byFirstEntry.clear();
+        oldestFirst.clear();
+        bytes = 0;
+        bytesMax = limitBytes;
+    }
+
+    /** The bytes of an entry, which nobody may change; null if its block isn't here. */
+    synchronized @Nullable ByteBuffer find(long entry) {
+        Map.Entry<Long, Inflated> block = byFirstEntry.floorEntry(entry);
+        return block == null ? null : block.getValue().find(entry);
+    }
+
+    /** Keeps the entries of one excerpt, and gives one of them. */
+    @Nullable
+    ByteBuffer add(List<PayloadRead.Payload> block, long entry) {
+        if (block.isEmpty()) {
+            return null;
+        }
+        Inflated inflated = new Inflated(block);
+        if (block.size() > 1) {
+            keep(inflated);
+        }
+        return inflated.find(entry);
+    }
+
+    private synchronized void keep(Inflated block) {
+        if (byFirstEntry.putIfAbsent(block.entries[0], block) == null) {
+            oldestFirst.add(block);
+            bytes += block.heapBytes();
+        }
+        while (bytes > bytesMax) {
+            Inflated oldest = oldestFirst.remove();
+            byFirstEntry.remove(oldest.entries[0]);
+            bytes -= oldest.heapBytes();
+        }
+    }
+}

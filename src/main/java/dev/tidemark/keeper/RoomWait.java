@@ -1,0 +1,39 @@
+package dev.tidemark.keeper;
+
+import dev.tidemark.runtime.Clock;
+
+/**
+ * Decides for the stripes of one keeper whether an append may wait for room in memory or in Redis. If nothing was stored during a whole
+ * wait, folds can't make room, and appends are refused at once until one is stored again. On the keeper's event loop.
+ */
+public final class RoomWait {
+    /** Time without a shortage after which the next one begins anew. */
+    private static final long OVER_NS = 10_000_000_000L;
+
+    private final Clock clock;
+    private final long waitNs;
+
+    private boolean isShort;
+    private long shortSinceNs;
+    private long lastShortNs;
+
+    RoomWait(Clock clock, long waitMs) {
+        this.clock = clock;
+        waitNs = waitMs * 1_000_000;
+    }
+
+    /** Notes that an append has found no room. True if it may wait on. */
+    public boolean mayWait(long arrivedNs) {
+        long nowNs = clock.monotonicNs();
+        if (!isShort || nowNs - lastShortNs > OVER_NS) {
+            isShort = true;
+            shortSinceNs = nowNs;
+        }
+        lastShortNs = nowNs;
+        return nowNs - arrivedNs < waitNs && nowNs - shortSinceNs < waitNs;
+    }
+
+    public void stored() {
+        isShort = false;
+    }
+}

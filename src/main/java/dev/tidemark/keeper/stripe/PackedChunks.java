@@ -1,0 +1,54 @@
+package dev.tidemark.keeper.stripe;
+
+import dev.tidemark.block.Block;
+import dev.tidemark.block.BlockRows;
+import dev.tidemark.event.Event;
+import dev.tidemark.event.chunk.Chunk;
+import dev.tidemark.event.chunk.ChunkBuilder;
+import dev.tidemark.event.id.Generation;
+import dev.tidemark.event.settings.StreamSettings;
+import dev.tidemark.livelog.NewEntries;
+import java.util.List;
+import java.util.Objects;
+
+/**
+ * Makes chunks that hold their events only as the block that Redis got, in about a quarter of the memory. The fold writes a large block as it is,
+ * so the events of a stream without readers are never inflated. One for each keeper, on its event loop.
+ */
+public final class PackedChunks {
+    /** With fewer events, a chunk of their own saves too little. */
+    private static final int EVENTS_MIN = 20;
+
+    /** The JSON is written here once, to learn its places. */
+    private byte[] scratch = new byte[0];
+
+    /** True if each pack of an append can be a chunk. */
+    static boolean suits(NewEntries entries, StreamSettings settings) {
+        return !entries.packs().isEmpty()
+                && entries.events().size() >= EVENTS_MIN
+                && entries.packs().stream()
+                        .allMatch(pack -> pack.count() <= settings.chunkMaxEvents()
+                                && pack.inflatedBytes() <= settings.chunkMaxBytes());
+    }
+
+    /** @param events those of the pack */
+    Chunk chunk(Generation generation, Block pack, List<Event> events) {
+        ChunkBuilder builder = ChunkBuilder.over(scratch, generation, events.size());
+        events.forEach(builder::add);
+        scratch = builder.view().slab();
+        byte[] block = pack.bytes();
+        return builder.sealWithoutSlab(
+                block, pack.inflatedBytes() >= Block.KEPT_BYTES_MIN, chunk -> slab(chunk, block));
+    }
+
+    private static byte[] slab(Chunk chunk, byte[] block) {
+        BlockRows rows =
+                Objects.requireNonNull(Objects.requireNonNull(Block.of(block)).rows());
+        ChunkBuilder builder =
+                new ChunkBuilder(chunk.generation(), 0, chunk.count(), chunk.slabLength() + chunk.slabLength() / 8);
+        for (int i = 0; i < rows.count(); i++) {
+            rows.addTo(builder, i);
+        }
+        return builder.view().slab();
+    }
+}

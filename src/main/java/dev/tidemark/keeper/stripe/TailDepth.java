@@ -1,0 +1,60 @@
+package dev.tidemark.keeper.stripe;
+
+import dev.tidemark.event.settings.Setting;
+import dev.tidemark.keeper.KeeperStream;
+import dev.tidemark.livelog.PageWalk;
+
+/** Decides how many of a stripe's newest events stay in memory once they are folded. On the keeper's event loop. */
+final class TailDepth {
+    /** Events that stay without any reader. */
+    static final int SHORT = PageWalk.SHORT;
+
+    /** Events that stay for followers, so that a fold rarely overtakes one. */
+    private static final int FOLLOWED = 1_024;
+
+    private final StripeContext context;
+
+    /** The deepest read of the period before. */
+    private int earlier;
+
+    private long sinceNs;
+
+    TailDepth(StripeContext context) {
+        this.context = context;
+        sinceNs = context.clock.monotonicNs();
+    }
+
+    /** False if the user has chosen a {@code tail_capacity}, or if a reader couldn't bring events back to memory. */
+    static boolean followsReaders(StripeContext context) {
+        KeeperStream stream = context.stream;
+        return context.loop.limits.followsReaders()
+                && context.loop.archive.isHere()
+                && !stream.isMerged()
+                && stream.settings().arrivesInOrder()
+                && !stream.record().settings().containsKey(Setting.TAIL_CAPACITY);
+    }
+
+    int events() {
+        int capacity = context.stream.settings().tailCapacity();
+        int least = context.stream.hasFollowers() ? FOLLOWED : SHORT;
+        return followsReaders(context) ? Math.min(capacity, Math.max(least, read())) : capacity;
+    }
+
+    private int read() {
+        return Math.max(earlier, context.published.readDepth);
+    }
+
+    boolean isUnread() {
+        return read() == 0 && !context.stream.hasFollowers() && followsReaders(context);
+    }
+
+    /** Forgets a read after one to two times {@code memory.idle_after}. */
+    void age() {
+        if (context.sinceMs(sinceNs) >= context.loop.limits.idleMs()) {
+            sinceNs = context.clock.monotonicNs();
+            boolean isPinned = earlier == Integer.MAX_VALUE && context.stream.hasFollowers();
+            int newest = context.published.takeReadDepth();
+            earlier = isPinned ? earlier : newest;
+        }
+    }
+}

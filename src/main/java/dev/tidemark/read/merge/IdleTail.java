@@ -1,0 +1,63 @@
+package dev.tidemark.read.merge;
+
+import dev.tidemark.event.chunk.Slice;
+import dev.tidemark.event.id.Cursor;
+import dev.tidemark.event.id.Position;
+import dev.tidemark.read.ReadFigures;
+import dev.tidemark.read.TailAnswer;
+import io.vertx.core.Future;
+import java.util.List;
+import java.util.Optional;
+
+/** Reads the tail of an idle stream from memory or from its archive, and leaves the stream idle. Stateless. */
+public final class IdleTail {
+    private IdleTail() {}
+
+    /** Empty if the archive lacks something. Only an opening tells what that means. */
+    public static Future<Optional<TailAnswer>> read(StreamSource source, int n, long bytesMax) {
+        Position last = source.archive().watermark();
+        List<Slice> kept = Slice.after(
+                source.stream().idleTail(), source.archive().earliest().previous());
+        if (endsAt(kept, last) && isEnough(source, kept, n)) {
+            source.gave(ReadFigures.Place.MEMORY, Math.min(n, Slice.count(kept)));
+            return Future.succeededFuture(answer(source, kept, n, true, bytesMax));
+        }
+        // Also a tail of nothing must find out whether the newest event is there.
+        ReverseRead read = new ReverseRead(source, last.next(), Position.ZERO, true);
+        return TailRead.further(source, read, List.of(), Math.max(1, n), bytesMax, true)
+                .map(deep -> {
+                    List<Slice> events = deep.events();
+                    if (last.equals(Position.ZERO) && deep.complete()) {
+                        return Optional.of(TailRead.fitted(source, events, true, source.cursor(last), bytesMax));
+                    }
+                    if (!endsAt(events, last)) {
+                        return Optional.empty();
+                    }
+                    if (deep.complete() && isEnough(source, events, n)) {
+                        source.keep(events);
+                        return answer(source, events, n, true, bytesMax);
+                    }
+                    return Slice.jsonBytes(events) >= bytesMax
+                            ? answer(source, events, n, false, bytesMax)
+                            : Optional.empty();
+                });
+    }
+
+    private static boolean endsAt(List<Slice> events, Position last) {
+        return !events.isEmpty() && events.get(events.size() - 1).last().equals(last);
+    }
+
+    /** True if these are as many as wanted, or all that retention has left. */
+    private static boolean isEnough(StreamSource source, List<Slice> events, int n) {
+        return Slice.count(events) >= n
+                || (events.get(0).first().equals(source.archive().earliest()) && !source.mayLackSome());
+    }
+
+    private static Optional<TailAnswer> answer(
+            StreamSource source, List<Slice> events, int n, boolean complete, long bytesMax) {
+        int surplus = Slice.count(events) - n;
+        List<Slice> newest = surplus > 0 ? Slice.after(events, ReverseRead.nth(events, surplus)) : events;
+        Cursor cursor = source.cursor(events.get(events.size() - 1).last());
+        return Optional.of(TailRead.fitted(source, newest, complete, cursor, bytesMax));
+    }
+}

@@ -1,0 +1,85 @@
+package dev.tidemark.read.merge;
+
+import dev.tidemark.event.Event;
+import dev.tidemark.event.chunk.ChunkBuilder;
+import dev.tidemark.event.chunk.Slice;
+import dev.tidemark.event.id.Position;
+import dev.tidemark.runtime.EventLoop;
+import dev.tidemark.stream.FoldStatus;
+import dev.tidemark.stream.LiveStream;
+import dev.tidemark.stream.StripeSnapshot;
+import io.vertx.core.Future;
+import io.vertx.core.Promise;
+import java.util.List;
+import java.util.function.Function;
+
+/**
+ * Takes the folded part of a short tail from the live log. A young stream's newest events lie in as many blocks of the shared queue, while
+ * Redis has them side by side. Any thread.
+ */
+public final class LiveTail {
+    private static final int EVENTS_MAX = 128;
+
+    /** The archive has the events too, so nobody waits long for Redis. */
+    private static final long WAIT_MS = 200;
+
+    private final Function<LiveStream, FoldStatus> folds;
+    private final EventLoop.Current loops;
+
+    public LiveTail(Function<LiveStream, FoldStatus> folds, EventLoop.Current loops) {
+        this.folds = folds;
+        this.loops = loops;
+    }
+
+    /** The newest events at or below the floor of memory. Empty unless the live log has them all, without any doubt. */
+    Future<List<Slice>> below(StreamSource source, Position floor, int wanted) {
+        LiveStream stream = source.stream();
+        StripeSnapshot memory = stream.snapshot(0);
+        int count = (int) Math.min(wanted, memory.floorOrdinal());
+        FoldStatus.LiveLog live = SeamRead.liveLog(stream, folds.apply(stream));
+        if (count < 1
+                || count > EVENTS_MAX
+                || live == null
+                || memory.floorOrdinal() - count < live.lastOrdinal() - live.events()
+                || !memory.floor().equals(floor)
+                || memory.hasWindow()
+                || !stream.isYoung()
+                || !stream.liveLogReachable()
+                || stream.lossAtStart() != null
+                || source.mayLackSome()) {
+            return Future.succeededFuture(List.of());
+        }
+        source.need(source.memory().eventsBytes(count, TailRead.PAGE_BYTES));
+        Promise<List<Slice>> found = Promise.promise();
+        Runnable cancel = loops.loop().schedule(WAIT_MS, () -> found.tryComplete(List.of()));
+        // A read from the end needn't look for a pack that reaches over its bound.
+        source.liveReverse(0, memory.count() == 0 ? Position.MAX : floor.next(), Position.ZERO, count)
+                .onComplete(page -> {
+                    cancel.run();
+                    boolean isAll = page.succeeded() && page.result().events().size() == count;
+                    found.tryComplete(isAll ? rising(source, page.result().events(), memory) : List.of());
+                });
+        return found.future();
+    }
+
+    private static List<Slice> rising(StreamSource source, List<Event> falling, StripeSnapshot memory) {
+        Position earliest = source.archive().earliest();
+        long ordinal = memory.floorOrdinal();
+        long bytes = 0;
+        for (Event event : falling) {
+            bytes += ChunkBuilder.slabBytesMax(event.type(), event.payload(), 0, event.payload().length);
+            if (event.ordinal() != ordinal--
+                    || !event.id().equals(event.entry())
+                    || event.id().isAfter(memory.floor())
+                    || event.id().isBefore(earliest)
+                    || bytes > TailRead.PAGE_BYTES) {
+                return List.of();
+            }
+        }
+        ChunkBuilder chunk = new ChunkBuilder(source.generation(), 0, falling.size(), (int) bytes);
+        for (int i = falling.size() - 1; i >= 0; i--) {
+            chunk.add(falling.get(i));
+        }
+        return List.of(chunk.view().slice());
+    }
+}
