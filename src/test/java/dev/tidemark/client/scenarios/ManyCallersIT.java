@@ -239,6 +239,8 @@ class ManyCallersIT {
     /** Waits while a shard moves. */
     private static JsonObject request(String method, String stream, String route, String body) {
         Api api = site.api();
+        // After a kill, a release may call a tail incomplete for good. Its events are compared all the same.
+        boolean isOlderServer = OLDER_JAR != null && !CLUSTER;
         Api.Answer answer = Waiting.await()
                 .dontCatchUncaughtExceptions()
                 .pollDelay(Duration.ZERO)
@@ -246,7 +248,8 @@ class ManyCallersIT {
                         () -> api.send(api.request(Api.stream(stream) + route)
                                 .headers("Authorization", "Bearer " + token, "Content-Type", "application/json")
                                 .method(method, HttpRequest.BodyPublishers.ofString(body))),
-                        got -> got.status() != 503 && got.json().getBoolean("complete", true));
+                        got -> got.status() != 503
+                                && (isOlderServer || got.json().getBoolean("complete", true)));
         assertTrue(answer.status() < 300 || answer.status() == 404, answer::text);
         return answer.json();
     }
