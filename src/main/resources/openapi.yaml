@@ -2134,6 +2134,7 @@ components:
           format: int64
         finished: {$ref: '#/components/schemas/Finished'}
         adopted: {$ref: '#/components/schemas/Adopted'}
+        collect: {type: string, description: The prefix of a collection.}
         tail: {$ref: '#/components/schemas/EventIdOrNull'}
         watermark: {$ref: '#/components/schemas/EventIdOrNull'}
         earliest: {$ref: '#/components/schemas/EventIdOrNull'}
@@ -2170,6 +2171,15 @@ components:
           format: int64
         settings: {$ref: '#/components/schemas/Settings'}
         seam: {$ref: '#/components/schemas/Seam'}
+        collecting:
+          description: Only there in a collection.
+          type: object
+          required: [lag_ms, backfill, trouble]
+          additionalProperties: false
+          properties:
+            lag_ms: {type: integer, format: int64, description: Age of the oldest work that waits.}
+            backfill: {type: boolean, description: 'All sources are being looked through, as after the creation or a start.'}
+            trouble: {type: [string, 'null'], description: Why copying has paused or fails.}
         finished: {$ref: '#/components/schemas/Finished'}
         adopted: {$ref: '#/components/schemas/Adopted'}
         warning:
@@ -2265,6 +2275,7 @@ components:
         expire_from: {type: string, enum: [use], description: Only there if set.}
         expire_at: {type: string, description: Only there if set.}
         content_type: {type: string, description: Only there if set.}
+        collect: {type: string, description: Only there in a collection.}
         spread: {type: integer, format: int64, description: Only there in a spread stream.}
 
     SettingChanges:
@@ -2292,6 +2303,7 @@ components:
         expire_from: {type: [string, 'null'], description: 'With `use`, reads at /v1/stream/ renew `expire_after` too.', examples: [append, use]}
         expire_at: {type: [string, 'null'], description: The server deletes the stream at this time., examples: [none, '2999-01-31T12:00:00Z']}
         content_type: {type: [string, 'null'], description: The type in which /v1/stream/ serves the stream. Only at creation., examples: [none, application/json]}
+        collect: {type: [string, 'null'], description: The server copies all streams with this prefix into the stream. Only at creation. Needs `admin`., examples: [orders/]}
         adopt:
           description: Takes in a Redis stream that other programs write. The source may be left out if there is only one; the key if it is the name.
           type: object

@@ -1,5 +1,6 @@
 package dev.tidemark.catalog;
 
+import dev.tidemark.event.StoredFormat;
 import dev.tidemark.event.id.Generation;
 import dev.tidemark.event.id.Problem;
 import dev.tidemark.event.id.StreamId;
@@ -9,6 +10,7 @@ import dev.tidemark.event.settings.Membership;
 import dev.tidemark.event.settings.Setting;
 import dev.tidemark.event.settings.StreamRule;
 import dev.tidemark.event.settings.StreamSettings;
+import dev.tidemark.event.settings.Units;
 import dev.tidemark.runtime.CallerContext;
 import dev.tidemark.runtime.Clock;
 import dev.tidemark.runtime.Turns;
@@ -124,7 +126,7 @@ public final class Catalog {
         Map<Setting, @Nullable Object> own = new EnumMap<>(Setting.class);
         own.putAll(wanted);
         own.putIfAbsent(Setting.STRIPES, 1L);
-        own.putIfAbsent(Setting.ACCEPTANCE_WINDOW, rules.defaultWindowMs());
+        own.putIfAbsent(Setting.ACCEPTANCE_WINDOW, own.get(Setting.COLLECT) == null ? rules.defaultWindowMs() : 0);
         return draft(name, own, null, Membership.NEW_HEAD);
     }
 
@@ -192,6 +194,16 @@ public final class Catalog {
                     conflicts.remove(stream.id().name());
                     return null;
                 });
+    }
+
+    /** Makes an ordinary stream of a collection. */
+    public Future<Void> endCollecting(CatalogEntry stream) {
+        Map<Setting, Long> none = Map.of(Setting.COLLECT, Units.NONE);
+        return revise(
+                        stream,
+                        record -> record.with(rules.merge(record.id(), record.settings(), none), null, clock.wallMs())
+                                .withEventsFormat(StoredFormat.COLLECTIONS))
+                .onSuccess(stored -> stream.settings = stream.settings.with(none));
     }
 
     /** @param told gets each stream whose entry shows another record, on any thread */

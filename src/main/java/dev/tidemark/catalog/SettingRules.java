@@ -55,6 +55,10 @@ final class SettingRules {
         Map<Setting, Object> merged = new EnumMap<>(Setting.class);
         merged.putAll(chosen);
         changes.forEach((setting, value) -> merged.compute(setting, (same, old) -> value));
+        if (merged.get(Setting.COLLECT) instanceof String) {
+            merged.putIfAbsent(Setting.STRIPES, 1L);
+            merged.putIfAbsent(Setting.ACCEPTANCE_WINDOW, 0L);
+        }
         for (Setting setting : Setting.common()) {
             if (setting.fixedAtCreation()) {
                 merged.putIfAbsent(setting, defaults(stream).value(setting));

@@ -313,6 +313,11 @@ public record StreamRecord(
         return StreamSettings.DEFAULT.with(fixed);
     }
 
+    /** True for a collection and its checkpoints. They are never young, so that each owner knows them from its start. */
+    public boolean staysDirect() {
+        return settings.containsKey(Setting.COLLECT) || id.name().isOfCheckpoints();
+    }
+
     /** True for a member other than the head. Each attempt to create one has the same id, that of its head. */
     public boolean followsAHead() {
         return membership != null && !membership.isHead();
@@ -331,6 +336,9 @@ public record StreamRecord(
     public int storedFormat() {
         if (id.name().isShared()) {
             return Math.max(StoredFormat.SHARED_QUEUE, eventsFormat);
+        }
+        if (id.name().isOfCheckpoints()) {
+            return StoredFormat.COLLECTIONS;
         }
         int least = life != null ? StoredFormat.LIFETIMES : id.name().isJournal() ? StoredFormat.GROUPS : 1;
         return settings.keySet().stream().mapToInt(StoredFormat::of).reduce(Math.max(least, eventsFormat), Math::max);

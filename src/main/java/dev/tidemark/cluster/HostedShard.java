@@ -90,14 +90,17 @@ public final class HostedShard {
         if (shard == null) {
             return Future.succeededFuture();
         }
-        return (inOrder ? shard.beforeHandOver() : Future.succeededFuture())
-                .transform(told -> shard.handOver().leave(inOrder));
+        return (inOrder ? shard.beforeHandOver() : Future.succeededFuture()).transform(told -> {
+            shard.endCopying();
+            return shard.handOver().leave(inOrder);
+        });
     }
 
     /** Takes the place of {@link #leave} if no other node takes the streams, and stops the shard too. */
     Future<Void> leaveLast(long timeoutMs) {
         Promise<Void> left = Promise.promise();
         // As the first step of the stop, when lifetimes and other work of the shard change nothing any more.
+        shard().endCopying();
         steps.undoBy(() -> shard().lastOwner()
                 .save(timeoutMs)
                 .transform(saved -> leave(true))

@@ -34,6 +34,7 @@ import dev.tidemark.remote.LinkedShards;
 import dev.tidemark.remote.RemoteReads;
 import dev.tidemark.remote.Shards;
 import dev.tidemark.retention.FoldRequests;
+import dev.tidemark.stream.Collected;
 import dev.tidemark.stream.Expiry;
 import io.vertx.core.Future;
 import java.util.Comparator;
@@ -88,7 +89,7 @@ public final class NodeStreams implements Ingest, Reads, FoldRequests {
     /** The reads of the stream's shard if that is here, and otherwise those that call its owner. */
     private Reads reads(StreamName name) {
         Backend backend = served.get(ShardMap.shardOf(name, shards));
-        return backend == null ? anywhere : backend.reads();
+        return backend == null ? anywhere : backend.reads().asStored();
     }
 
     private <T> Future<T> call(StreamName name, Function<Backend, Future<T>> call) {
@@ -199,6 +200,11 @@ public final class NodeStreams implements Ingest, Reads, FoldRequests {
     /** See {@link dev.tidemark.read.ManyReads#hasRoomToFollow}. */
     public boolean hasRoomToFollow() {
         return waits.get() + relays.count() < LinkedShards.POLLS_MAX;
+    }
+
+    @Override
+    public @Nullable Future<Collected> collected(StreamName name, long waitMs) {
+        return shards > 1 ? null : reads(name).collected(name, waitMs);
     }
 
     @Override

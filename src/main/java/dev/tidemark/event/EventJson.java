@@ -89,7 +89,7 @@ public final class EventJson {
             at = put(ascii(Long.toString(time)), target, put(BEFORE_TIME, target, at));
         }
         if (!type.equals(ContentType.JSON)) {
-            String shown = Finish.shown(type);
+            String shown = ReservedType.shown(type);
             at = putString(ascii(shown), 0, shown.length(), target, put(BEFORE_TYPE, target, at));
             at = Finish.is(type) ? put(FINISH, target, at) : at;
         }

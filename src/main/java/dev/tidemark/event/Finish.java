@@ -33,11 +33,6 @@ public record Finish(Position id, String reason) {
         return type.length() == STORED_TYPE.length() && type.equals(STORED_TYPE);
     }
 
-    /** A stored type as users see it. */
-    public static String shown(String type) {
-        return is(type) ? TYPE : type;
-    }
-
     /** True if the last of the events is a finish. */
     public static boolean ends(List<NewEvent> events) {
         return is(events.get(events.size() - 1).type());

@@ -22,7 +22,9 @@ public final class StoredFormat {
             Setting.EXPIRE_AT,
             9,
             Setting.CONTENT_TYPE,
-            9);
+            9,
+            Setting.COLLECT,
+            10);
 
     /** The format that brought packs in the live log, and blocks in the archive, the tier and backups. */
     public static final int BLOCKS = 3;
@@ -45,11 +47,14 @@ public final class StoredFormat {
     /** The format that brought a stream's {@code content_type}, {@code expire_at} and {@code expire_from}, and an event's sequence. */
     public static final int DURABLE_STREAMS = 9;
 
+    /** The format that brought collections. */
+    public static final int COLLECTIONS = 10;
+
     private StoredFormat() {}
 
     /** The newest format that this version reads. It rises with each number that is given above. */
     public static int newest() {
-        return DURABLE_STREAMS;
+        return COLLECTIONS;
     }
 
     /** The oldest format whose servers know a setting. */

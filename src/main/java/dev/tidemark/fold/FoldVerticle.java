@@ -185,7 +185,7 @@ final class FoldVerticle extends VerticleBase {
                             olderThan,
                             bytesMax,
                             ArchivedStripes.neededMs(stream),
-                            ports.prunable().of(stream.id()));
+                            Position.min(ports.prunable().of(stream.id()), stream.prunableThrough()));
         } catch (Problem failure) {
             if (Problem.isNotFound(failure)) {
                 return Position.MAX;

@@ -105,7 +105,7 @@ public final class MemberRoutes {
         Spread spread = spreading == null || !"true".equals(exchange.request.getHeader(DIRECT))
                 ? null
                 : spreading.map().known(name);
-        if (spreading == null || spread == null || spread.windowed()) {
+        if (spreading == null || spread == null || spread.windowed() || spread.collects()) {
             return false;
         }
         JsonOut json = head(spread).ascii(",\"timeout_ms\":").number(new DirectTail(spreading.map()).timeoutMs(spread));

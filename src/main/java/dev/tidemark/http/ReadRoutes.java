@@ -5,6 +5,7 @@ import dev.tidemark.event.Event;
 import dev.tidemark.event.Fields;
 import dev.tidemark.event.Finish;
 import dev.tidemark.event.Limits;
+import dev.tidemark.event.ReservedType;
 import dev.tidemark.event.chunk.Pinned;
 import dev.tidemark.event.filter.Filter;
 import dev.tidemark.event.id.Position;
@@ -238,7 +239,7 @@ final class ReadRoutes {
         // Only the ids of adopted streams can be read so.
         boolean isAdopted = Position.parseOrNull(id) != null;
         byte[] body = field == null ? event.payload() : field(event, isAdopted, field);
-        String type = field == null ? Finish.shown(event.type()) : "application/octet-stream";
+        String type = field == null ? ReservedType.shown(event.type()) : "application/octet-stream";
         EventImages.guard(exchange, type);
         var headers = exchange.response.headers();
         headers.set("event-id", isAdopted ? event.id().entryId() : id);

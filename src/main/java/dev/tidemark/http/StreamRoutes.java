@@ -21,6 +21,7 @@ import dev.tidemark.read.Reads;
 import dev.tidemark.read.Seam;
 import dev.tidemark.read.StreamAudit;
 import dev.tidemark.spread.Spread;
+import dev.tidemark.stream.Collected;
 import io.vertx.core.AsyncResult;
 import io.vertx.core.Future;
 import io.vertx.core.buffer.Buffer;
@@ -82,6 +83,9 @@ final class StreamRoutes {
         if (!stream.adopted().isEmpty()) {
             json.ascii(",\"adopted\":").value(stream.adopted());
         }
+        if (stream.settings().isCollection()) {
+            json.ascii(",\"collect\":").value(stream.settings().collect());
+        }
         if (stream.settings().spread() > 1) {
             json.ascii(",\"spread\":").number(stream.settings().spread());
         }
@@ -121,6 +125,16 @@ final class StreamRoutes {
     }
 
     private void answer(Exchange exchange, int status, StreamInfo stream) {
+        Future<Collected> asked =
+                stream.settings().isCollection() ? reads.collected(stream.id().name(), 0) : null;
+        if (asked == null) {
+            answer(exchange, status, stream, null);
+        } else {
+            exchange.on(asked, progress -> answer(exchange, status, stream, progress));
+        }
+    }
+
+    private void answer(Exchange exchange, int status, StreamInfo stream, @Nullable Collected progress) {
         exchange.on(reads.seam(stream.id().name()), seam -> {
             JsonOut json = new JsonOut(1_536);
             identity(stream, json.ascii("{"));
@@ -128,6 +142,15 @@ final class StreamRoutes {
             json.ascii(",\"seam\":").seam(seam).finished(seam.finish() != null);
             if (!stream.adopted().isEmpty()) {
                 json.ascii(",\"adopted\":").value(stream.adopted());
+            }
+            if (progress != null) {
+                json.ascii(",\"collecting\":{\"lag_ms\":")
+                        .number(progress.lagMs())
+                        .ascii(",\"backfill\":")
+                        .bool(progress.isWalking());
+                json.ascii(",\"trouble\":")
+                        .value(progress.trouble().isEmpty() ? null : progress.trouble())
+                        .ascii("}");
             }
             StreamSettings settings = stream.settings();
             if (settings.spread() > 1) {
@@ -161,8 +184,9 @@ final class StreamRoutes {
         exchange.body.collect("settings", SETTINGS_BYTES_MAX, (body, share) -> {
             exchange.body.release();
             Map<String, @Nullable Object> settings = settings(body);
-            if (ADOPTION.stream().anyMatch(settings::containsKey)) {
-                // An adoption reaches keys of another Redis, whatever the stream's name is.
+            if (ADOPTION.stream().anyMatch(settings::containsKey) || settings.get(Setting.COLLECT.key()) != null) {
+                // An adoption reaches keys of another Redis, and a collection other streams, whatever the stream's name
+                // is.
                 exchange.caller().must(Right.ADMIN);
             }
             exchange.on(ingest.put(name, settings), put -> answer(exchange, put.created() ? 201 : 200, put.stream()));

@@ -159,6 +159,12 @@ final class StreamWriter {
         if (stream.id().generation().isAdopted()) {
             throw stream.readOnly();
         }
+        if (stream.settings().isCollection()) {
+            throw BodyReading.storedNothing(new Problem(
+                    Problem.Kind.CONFLICT,
+                    "stream '" + stream.name() + "' is a collection; append to a stream whose name begins with '"
+                            + stream.settings().collect() + "'"));
+        }
         checkMember(stream, request);
         List<NewEvent> events = request.events();
         checkTypes(stream, events);

@@ -13,6 +13,8 @@ final class AppendGate {
 
     /** Completes when the gate opens again; null while it is open. */
     private @Nullable Promise<Void> closed;
+    /** Completes when the last append has left a closed gate. */
+    private @Nullable Promise<Void> drained;
 
     /** Runs an append once the gate is open. */
     <T> Future<T> pass(CallerContext callers, Supplier<Future<T>> append) {
@@ -30,8 +32,35 @@ final class AppendGate {
         return null;
     }
 
-    private synchronized void leave() {
-        appends--;
+    private void leave() {
+        Promise<Void> waiting;
+        synchronized (this) {
+            waiting = --appends == 0 ? drained : null;
+        }
+        if (waiting != null) {
+            waiting.tryComplete();
+        }
+    }
+
+    /** Runs a step once the appends under way have ended. Later ones wait. In the turn of the stream's name, as {@link #alone} is. */
+    <T> Future<T> afterAppends(CallerContext callers, Supplier<Future<T>> step) {
+        Promise<Void> opened = Promise.promise();
+        Promise<Void> quiet = callers.promise();
+        synchronized (this) {
+            closed = opened;
+            drained = quiet;
+            appends++;
+        }
+        leave();
+        return quiet.future().compose(alone -> step.get()).andThen(done -> open(opened));
+    }
+
+    private void open(Promise<Void> opened) {
+        synchronized (this) {
+            closed = null;
+            drained = null;
+        }
+        opened.complete();
     }
 
     /** Runs a step while appends wait. Does nothing if one is under way. */
@@ -43,11 +72,6 @@ final class AppendGate {
             }
             closed = opened;
         }
-        return Future.<Void>succeededFuture().compose(begun -> step.get()).andThen(done -> {
-            synchronized (this) {
-                closed = null;
-            }
-            opened.complete();
-        });
+        return Future.<Void>succeededFuture().compose(begun -> step.get()).andThen(done -> open(opened));
     }
 }

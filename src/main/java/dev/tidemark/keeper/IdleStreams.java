@@ -89,7 +89,9 @@ public final class IdleStreams {
 
     /** Follows the storing of a stream's record. */
     private static void begin(KeeperStream stream) {
-        boolean mayHaveRow = !stream.isMerged() && !stream.id().generation().isAdopted();
+        boolean mayHaveRow = !stream.isMerged()
+                && !stream.record().staysDirect()
+                && !stream.id().generation().isAdopted();
         State first = mayHaveRow ? State.AWAKE : State.PINNED;
         stream.idling().change(now -> now == State.CREATING ? first : now);
     }

@@ -60,7 +60,12 @@ public record JournalDirectory(StreamDirectory streams) {
 
     /** The journal of a stream. A new one is made in the turn of the stream's name, so that a deletion of the stream finds it. */
     public Future<KeeperStream> open(StreamId stream) {
-        KeeperStream known = find(stream.name());
+        return open(stream, stream.name().journal());
+    }
+
+    /** The same for either journal of the stream. */
+    public Future<KeeperStream> open(StreamId stream, StreamName journal) {
+        KeeperStream known = streams.find(journal);
         if (known != null) {
             return Future.succeededFuture(known);
         }
@@ -69,7 +74,7 @@ public record JournalDirectory(StreamDirectory streams) {
             if (owner == null || !owner.id().equals(stream)) {
                 return Future.failedFuture(Problem.noStream(stream.name()));
             }
-            return streams.put(stream.name().journal(), Map.of()).map(put -> (KeeperStream) put.stream());
+            return streams.put(journal, Map.of()).map(put -> (KeeperStream) put.stream());
         });
     }
 
@@ -92,6 +97,14 @@ public record JournalDirectory(StreamDirectory streams) {
     /** Deletes the journal of a name that no stream has, in the turn of that name. */
     Future<Void> deleteOf(StreamName stream) {
         KeeperStream journal = stream.isJournal() ? null : find(stream);
+        return (journal == null ? Future.<Void>succeededFuture() : delete(journal))
+                .compose(gone -> deleteCheckpoints(stream));
+    }
+
+    private Future<Void> deleteCheckpoints(StreamName stream) {
+        KeeperStream journal = stream.isJournal()
+                ? null
+                : streams.awake.get(stream.checkpoints().value());
         return journal == null ? Future.succeededFuture() : delete(journal);
     }
 
@@ -104,7 +117,11 @@ public record JournalDirectory(StreamDirectory streams) {
         if (!streams.mayHaveStrayJournals.getAndSet(false)) {
             return Future.succeededFuture();
         }
-        List<Future<Void>> deletions = owners().stream()
+        Stream<StreamName> withCheckpoints = streams.view().stream()
+                .map(KeeperStream::name)
+                .filter(StreamName::isOfCheckpoints)
+                .map(StreamName::owner);
+        List<Future<Void>> deletions = Stream.concat(owners().stream(), withCheckpoints)
                 .filter(name -> streams.find(name) == null && !mayReturn.test(name))
                 .map(name -> streams.changes.<Void>run(
                         name,

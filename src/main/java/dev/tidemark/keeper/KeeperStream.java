@@ -115,6 +115,12 @@ public final class KeeperStream implements LiveStream {
     private final AtomicReference<Position> finalEarly = new AtomicReference<>(Position.ZERO);
 
     final AppendGate gate = new AppendGate();
+    /** Gives null while the shard has no collection. Set before anybody else sees the stream. */
+    Supplier<@Nullable Copying> copying = () -> null;
+    /** Time before which the rounds don't try the expiry again, because it waits for a collection. */
+    volatile long expiryHeldMs;
+
+    private volatile Position checkpoint = Position.ZERO;
 
     volatile @Nullable Finish finish;
     private volatile ArchiveCut cut = ArchiveCut.NONE;
@@ -187,6 +193,17 @@ public final class KeeperStream implements LiveStream {
     @Override
     public ArchiveCut archiveCut() {
         return siblings == null ? cut : siblings.cutFor(settings().archiveMaxBytes());
+    }
+
+    @Override
+    public Position prunableThrough() {
+        return settings().isCollection() ? checkpoint : Position.MAX;
+    }
+
+    /** Notes the last copy that a kept checkpoint of this collection covers. */
+    public void checkpointAt(Position through) {
+        checkpoint = through;
+        stored();
     }
 
     /** Lets the events of a journal go up to a position. */
@@ -534,7 +551,7 @@ public final class KeeperStream implements LiveStream {
     }
 
     /** The newest event that is known without an opening. */
-    Position newestKnown() {
+    public Position newestKnown() {
         Idling known = idling;
         return known == null ? newest() : Position.max(newest(), known.last);
     }
@@ -565,7 +582,16 @@ public final class KeeperStream implements LiveStream {
     // ---- changes ----
 
     public void publish(int stripe, StripeSnapshot snapshot) {
+        StripeSnapshot before = snapshot(stripe);
         stripes.get(stripe).snapshot = snapshot;
+        Copying collections = copying.get();
+        if (collections != null
+                && snapshot.isOpen()
+                && !(before.isOpen()
+                        && before.tail().equals(snapshot.tail())
+                        && before.frontier().equals(snapshot.frontier()))) {
+            collections.advanced(this);
+        }
         changed();
         advanced();
     }

@@ -114,7 +114,9 @@ public final class Lifetimes {
         }
         long keyLookMs =
                 stream.adoption() == null ? Long.MAX_VALUE : clock.wallMs() + Math.min(KEY_LOOK_MS, lifetimeMs / 4);
-        return Math.min(keyLookMs, Math.min(expiresMs(stream), finishesMs(stream, writableSinceMs)));
+        return Math.min(
+                keyLookMs,
+                Math.min(Math.max(expiresMs(stream), stream.expiryHeldMs), finishesMs(stream, writableSinceMs)));
     }
 
     private boolean isOver(KeeperStream stream, long atMs) {
@@ -173,8 +175,20 @@ public final class Lifetimes {
                 .compose(may -> streams.changes.run(
                         stream.name(),
                         () -> stream.gate.alone(() -> may && isOver(stream, expiresMs(stream))
-                                ? streams.remove(stream, sources::expired).mapEmpty()
+                                ? removeIfCopied(stream)
                                 : Future.succeededFuture())));
+    }
+
+    private Future<Void> removeIfCopied(KeeperStream stream) {
+        Copying collections = streams.copying;
+        return (collections == null ? Future.succeededFuture(0L) : collections.delayOfExpiryMs(stream))
+                .compose(delayMs -> {
+                    if (delayMs == 0) {
+                        return streams.remove(stream, sources::expired).mapEmpty();
+                    }
+                    stream.expiryHeldMs = clock.wallMs() + delayMs;
+                    return Future.succeededFuture();
+                });
     }
 
     // ---- the time that is left

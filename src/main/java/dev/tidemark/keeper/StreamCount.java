@@ -1,8 +1,10 @@
 package dev.tidemark.keeper;
 
 import dev.tidemark.event.id.Problem;
+import dev.tidemark.event.id.StreamId;
 import dev.tidemark.runtime.Clock;
 import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
 
@@ -12,7 +14,10 @@ final class StreamCount {
     /** Heap bytes that an idle stream counts for. Each stream takes some half of what it counts for. */
     private static final long IDLE_BYTES = 560;
 
+    private static final int COLLECTIONS_MAX = 16;
     private static final long MINUTE_NS = 60_000_000_000L;
+
+    final Set<StreamId> collections = ConcurrentHashMap.newKeySet();
 
     private final int streamsMax;
     private final int streamsPerMinute;
@@ -97,12 +102,16 @@ final class StreamCount {
     }
 
     void remove(KeeperStream stream) {
+        collections.remove(stream.id());
         count.addAndGet(stream.name().isJournal() ? 0 : -1);
         taken.addAndGet(-room(stream));
     }
 
     /** Counts a stream whatever the limits say: it is there already, or its name is. */
     void addAnyway(KeeperStream stream) {
+        if (stream.settings().isCollection()) {
+            collections.add(stream.id());
+        }
         count.addAndGet(stream.name().isJournal() ? 0 : 1);
         taken.addAndGet(room(stream));
     }
@@ -124,6 +133,14 @@ final class StreamCount {
         }
         if (stream.name().isJournal()) {
             return;
+        }
+        if (stream.settings().isCollection() && collections.size() > COLLECTIONS_MAX) {
+            remove(stream);
+            throw new Problem(
+                            Problem.Kind.CONFLICT,
+                            "there are " + COLLECTIONS_MAX
+                                    + " collections, and no more are allowed; delete one, or use a filter on a wider one")
+                    .with("max", COLLECTIONS_MAX);
         }
         if (count.get() > streamsMax) {
             remove(stream);

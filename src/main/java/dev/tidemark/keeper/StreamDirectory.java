@@ -18,6 +18,7 @@ import dev.tidemark.event.settings.StreamSettings;
 import dev.tidemark.runtime.CallerContext;
 import dev.tidemark.runtime.Clock;
 import dev.tidemark.runtime.Turns;
+import dev.tidemark.stream.Collected;
 import dev.tidemark.stream.Expiry;
 import dev.tidemark.stream.LiveStream;
 import dev.tidemark.stream.Streams;
@@ -74,6 +75,8 @@ public final class StreamDirectory implements Streams {
     volatile @Nullable IdleStreams idle;
     /** True if a cluster may have given the shard to another node. */
     volatile BooleanSupplier taken = () -> false;
+    /** Null until the shard has a collection. */
+    volatile @Nullable Copying copying;
 
     /** The streams that have changed. */
     private final Queue<KeeperStream> active = new ConcurrentLinkedQueue<>();
@@ -136,8 +139,37 @@ public final class StreamDirectory implements Streams {
     }
 
     KeeperStream stream(CatalogEntry entry, boolean isNew) {
-        return new KeeperStream(entry, isNew, keepers::open, lossStore, onChange, onStored);
+        KeeperStream stream = new KeeperStream(entry, isNew, keepers::open, lossStore, onChange, onStored);
+        stream.copying = () -> copying;
+        return stream;
     }
+
+    // ---- collections
+
+    /** Comes with the shard's first collection. */
+    public void copyWith(Copying collections) {
+        copying = collections;
+    }
+
+    @Override
+    public @Nullable Future<Collected> collected(StreamName name, long waitMs) {
+        KeeperStream stream = count.collections.isEmpty() ? null : awake.get(name.value());
+        if (stream == null || !stream.settings().isCollection()) {
+            return null;
+        }
+        Copying collections = copying;
+        return collections == null
+                ? Future.succeededFuture(Collected.unknown(""))
+                : collections.collected(stream, waitMs);
+    }
+
+    /** See {@link Catalog#endCollecting}. */
+    public Future<Void> endCollecting(KeeperStream collection) {
+        return changes.run(collection.name(), () -> catalog.endCollecting(collection.entry))
+                .onSuccess(ended -> count.collections.remove(collection.id()));
+    }
+
+    // ---- watchers and look-ups
 
     /** Tells of each stream that is created, gets other settings, or ends from now on. The calls come on any thread. */
     public void watch(Consumer<KeeperStream> watcher) {
@@ -555,7 +587,12 @@ public final class StreamDirectory implements Streams {
 
     /** Deletes a stream, in the turn of its name. */
     Future<String> remove(KeeperStream stream) {
-        return remove(stream, sources::left);
+        Copying collections = copying;
+        return collections == null || !collections.isSource(stream)
+                ? remove(stream, sources::left)
+                : stream.gate.afterAppends(
+                        callers,
+                        () -> collections.beforeDeletion(stream).compose(copied -> remove(stream, sources::left)));
     }
 
     /** @param leave ends the adoption, if the stream has one */

@@ -4,6 +4,7 @@ import dev.tidemark.event.Event;
 import dev.tidemark.event.id.Cursor;
 import dev.tidemark.event.id.Position;
 import dev.tidemark.event.id.StreamName;
+import dev.tidemark.stream.Collected;
 import io.vertx.core.Future;
 import org.jspecify.annotations.Nullable;
 
@@ -66,6 +67,16 @@ public interface Reads {
 
     /** @param lastOrdinal that of the newest event, if the stream is idle and its ordinals rise with its ids; else -1 */
     record Glance(Scan scan, long lastOrdinal) {}
+
+    /** See {@link dev.tidemark.stream.Streams#collected}. A node may learn only by a read that a stream is a collection. */
+    default @Nullable Future<Collected> collected(StreamName name, long waitMs) {
+        return null;
+    }
+
+    /** The same reads, but those of a collection don't wait for its copies. */
+    default Reads asStored() {
+        return this;
+    }
 
     /** Number of the stream's final events. Fails if the live log is away. */
     Future<Long> length(StreamName name);

@@ -31,6 +31,7 @@ import dev.tidemark.runtime.EventLoop;
 import dev.tidemark.runtime.Lease;
 import dev.tidemark.runtime.MemoryUse;
 import dev.tidemark.runtime.Workers;
+import dev.tidemark.stream.Collected;
 import dev.tidemark.stream.FoldStatus;
 import dev.tidemark.stream.LiveStream;
 import dev.tidemark.stream.StreamSnapshot;
@@ -38,6 +39,7 @@ import dev.tidemark.stream.Streams;
 import dev.tidemark.stream.StripeTails;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
+import java.util.concurrent.Executors;
 import java.util.function.Function;
 import java.util.function.Supplier;
 import java.util.function.ToLongFunction;
@@ -256,6 +258,37 @@ public final class StreamReads implements Reads, Audits.Port {
                 && stream.isWatchable()
                 && ports.archives().apply(stream).isHere()
                 && ports.tails().isInCharge(stream, ports.tailTimeoutMs());
+    }
+
+    @Override
+    public @Nullable Future<Collected> collected(StreamName name, long waitMs) {
+        return ports.streams().collected(name, waitMs);
+    }
+
+    /**
+     * One page of this very stream, with all that is gone in its range as gaps. Doesn't count as a use, and doesn't wait for an expiry. An idle
+     * stream is opened only if its archive may lack something.
+     */
+    public Future<ReadPage> pageOf(LiveStream stream, PositionRange range, long bytesMax) {
+        StreamSource source = source(stream);
+        int events = Math.toIntExact(range.limit());
+        ReadRequest fromZero = new ReadRequest(
+                source.cursor(Position.ZERO).toString(), null, null, null, events, false, View.SEALED, true);
+        Supplier<Future<ReadPage>> opened = () -> (range.after().equals(Position.ZERO) && !range.descending()
+                        ? RangeRead.start(source, fromZero)
+                        : RangeRead.start(source, range))
+                .compose(scan -> scan.next(events, bytesMax));
+        if (range.descending() || !endsInArchive(stream)) {
+            return opened.get();
+        }
+        Position last = source.archive().watermark();
+        return source.onWorker(Executors.callable(source.archive()::open))
+                .compose(ready -> RangeRead.ofArchive(source, range.after()).next(events, bytesMax))
+                .compose(page -> page.complete()
+                                && page.gaps().isEmpty()
+                                && !source.watermark().isBefore(last)
+                        ? Future.succeededFuture(page)
+                        : opened.get());
     }
 
     @Override

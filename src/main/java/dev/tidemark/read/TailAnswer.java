@@ -30,7 +30,7 @@ public record TailAnswer(
     }
 
     /** The same answer, marked as maybe not the newest events. */
-    TailAnswer incomplete(long entriesBehind) {
-        return new TailAnswer(stream, events, false, entriesBehind, cursor);
+    public TailAnswer incomplete(long entriesBehind) {
+        return new TailAnswer(stream, events, false, entriesBehind, cursor, seam);
     }
 }

@@ -23,12 +23,14 @@ import dev.tidemark.read.TailAnswer;
 import dev.tidemark.read.Unread;
 import dev.tidemark.read.View;
 import dev.tidemark.runtime.EventLoop;
+import dev.tidemark.stream.Collected;
 import dev.tidemark.stream.LiveStream;
 import dev.tidemark.stream.StreamSnapshot;
 import dev.tidemark.stream.Streams;
 import io.vertx.core.Future;
 import java.util.Collections;
 import java.util.List;
+import java.util.Objects;
 import java.util.function.Function;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
@@ -229,6 +231,13 @@ public final class LocalReads implements ShardReads {
     @Override
     public Future<Quiet> await(StreamName name, @Nullable Cursor after, long waitMs) {
         return reads.await(name, after, waitMs);
+    }
+
+    @Override
+    public Future<Collected> collected(StreamName name, long waitMs) {
+        return streams.find(name) == null
+                ? Future.failedFuture(streams.absent(name))
+                : Objects.requireNonNullElse(streams.collected(name, waitMs), Future.succeededFuture(Collected.WHOLE));
     }
 
     @Override

@@ -19,6 +19,7 @@ import dev.tidemark.read.TailAnswer;
 import dev.tidemark.read.Unread;
 import dev.tidemark.read.Verification;
 import dev.tidemark.read.View;
+import dev.tidemark.stream.Collected;
 import io.vertx.core.Future;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -81,6 +82,15 @@ public final class RemoteReads implements Reads {
         return call.recover(cause -> cause instanceof Problem problem && problem.kind() == Problem.Kind.NOT_IMPLEMENTED
                 ? instead.get()
                 : Future.failedFuture(cause));
+    }
+
+    /** With several shards, each collection is spread. */
+    @Override
+    public @Nullable Future<Collected> collected(StreamName name, long waitMs) {
+        return shards.count() > 1
+                ? null
+                : orOlder(of(name).collected(name, waitMs), () -> Future.succeededFuture(Collected.WHOLE))
+                        .otherwise(failure -> Collected.unknown(String.valueOf(failure.getMessage())));
     }
 
     @Override

@@ -20,6 +20,7 @@ import dev.tidemark.read.SubscribeRequest;
 import dev.tidemark.read.TailAnswer;
 import dev.tidemark.read.Unread;
 import dev.tidemark.read.View;
+import dev.tidemark.stream.Collected;
 import dev.tidemark.stream.LiveStream;
 import io.vertx.core.Future;
 import java.util.List;
@@ -58,6 +59,9 @@ public interface ShardReads {
 
     /** See {@link dev.tidemark.read.Reads#await}. Older nodes don't know this call. */
     Future<Quiet> await(StreamName name, @Nullable Cursor after, long waitMs);
+
+    /** See {@link dev.tidemark.stream.Streams#collected}; also for a member. Other streams are whole. Older nodes don't know this call. */
+    Future<Collected> collected(StreamName name, long waitMs);
 
     /** See {@link dev.tidemark.read.Reads#seam}. */
     Future<Seam> seam(StreamName name);
@@ -133,6 +137,7 @@ public interface ShardReads {
                 ? new Problem(Problem.Kind.UNAVAILABLE, "stream '" + stream.name() + "' is spread now; try again")
                         .with("generation", stream.id().generation().toString())
                         .with("spread", stream.settings().spread())
+                        .with("collects", Boolean.toString(stream.settings().isCollection()))
                         .with("windowed", Boolean.toString(stream.settings().acceptanceWindowMs() > 0))
                 : Problem.noStream(stream.name());
     }

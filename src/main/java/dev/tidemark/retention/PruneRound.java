@@ -83,6 +83,10 @@ final class PruneRound {
         next(due);
     }
 
+    private Position prunable(LiveStream stream) {
+        return Position.min(tier.prunable().of(stream.id()), stream.prunableThrough());
+    }
+
     private boolean isLimited(LiveStream stream) {
         return stream.settings().prunesArchive()
                 || tier.localMaxAgeMs(stream) != Units.NONE
@@ -92,7 +96,7 @@ final class PruneRound {
     private boolean isDue(LiveStream stream, @Nullable Look last) {
         return last == null
                 || clock.wallMs() >= last.nextMs
-                || !last.prunable.equals(tier.prunable().of(stream.id()))
+                || !last.prunable.equals(prunable(stream))
                 || !last.cut.equals(stream.archiveCut().files())
                 || !last.settings.equals(stream.settings())
                 || !last.watermark.equals(folds.status(stream).watermark());
@@ -113,7 +117,7 @@ final class PruneRound {
                 before(tier.localMaxAgeMs(stream)),
                 tier.leavable().of(stream.id()).next());
         long ageMs = Math.min(settings.archiveMaxAgeMs(), tier.localMaxAgeMs(stream));
-        Position prunable = tier.prunable().of(stream.id());
+        Position prunable = prunable(stream);
         Future<Position> pruned = folds.prune(stream, Position.max(expired, copied), settings.ownArchiveMaxBytes());
         pruned.onComplete(ended -> {
             long nextMs = Long.MAX_VALUE;

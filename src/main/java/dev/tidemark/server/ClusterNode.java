@@ -12,6 +12,7 @@ import dev.tidemark.cluster.Node;
 import dev.tidemark.cluster.NodeAdmin;
 import dev.tidemark.cluster.NodeHealth;
 import dev.tidemark.cluster.NodeStreams;
+import dev.tidemark.collect.CollectedReads;
 import dev.tidemark.group.Groups;
 import dev.tidemark.group.RoutedGroups;
 import dev.tidemark.ingest.ManyAppends;
@@ -245,7 +246,7 @@ public final class ClusterNode {
                 new Backend(
                         streams,
                         many,
-                        reads,
+                        new CollectedReads(reads, loops),
                         new ManyReads(
                                 (prefixes, after, limit) -> names.listReachable(prefixes, after, limit, loops.loop()),
                                 configuration.get(ConfigurationKey.MEMORY_IDLE_AFTER),

@@ -124,7 +124,7 @@ final class NodeListeners implements ClusterNode.Listeners {
     }
 
     private Future<Void> openResp(ClusterNode.Parts parts, RespOptions options) {
-        Keyspace keyspace = new ClusterKeyspace(parts.backend().reads(), parts.names());
+        Keyspace keyspace = new ClusterKeyspace(parts.backend().reads().asStored(), parts.names());
         return edges.deployResp(
                         configuration.get(ConfigurationKey.KEEPERS), parts.backend(), parts.writes(), keyspace, options)
                 .recover(failure -> taken(options.host(), options.port(), "--resp-port", failure));

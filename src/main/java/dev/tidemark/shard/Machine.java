@@ -41,6 +41,11 @@ public interface Machine {
     /** Most streams that a round of a periodic job visits although they haven't changed. */
     int visitsMax();
 
+    /** Most sources that wait for a collection by name. Further ones are found by a walk. */
+    default int waitingSourcesMax() {
+        return (int) Math.min(100_000, heapBytes() >> 14);
+    }
+
     /** Number of streams, of all shards together, from which {@code archive.young_bytes: auto} begins the shared queue. */
     int fleetStreams();
 

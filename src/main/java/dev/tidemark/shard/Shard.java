@@ -5,6 +5,9 @@ import dev.tidemark.archive.ArchiveAppender;
 import dev.tidemark.backend.Backend;
 import dev.tidemark.backend.Health;
 import dev.tidemark.catalog.Catalog;
+import dev.tidemark.collect.CollectPorts;
+import dev.tidemark.collect.CollectedReads;
+import dev.tidemark.collect.ShardCollections;
 import dev.tidemark.event.StoredFormat;
 import dev.tidemark.event.id.Position;
 import dev.tidemark.event.id.Problem;
@@ -102,6 +105,7 @@ public final class Shard {
     private final ShardJournals journals;
     private final ShardGroups groups;
     private final LifeRound lives;
+    private final ShardCollections collections;
 
     /**
      * Starts the streams that a state has. The shard then answers requests, and {@link #beginWork} starts what it does by itself.
@@ -194,6 +198,7 @@ public final class Shard {
         audits = new Audits(streams::view, reads, options.shards(), clock);
         journals = new ShardJournals(vertx, streams, keepers, reads, storage);
         groups = groups(memory, callers);
+        collections = collections(callers);
         lives = new LifeRound(
                 streams.lifetimes,
                 keepers,
@@ -240,6 +245,27 @@ public final class Shard {
         return all;
     }
 
+    private ShardCollections collections(CallerContext callers) {
+        CollectPorts ports = new CollectPorts(
+                streams,
+                reads,
+                storage::keepAll,
+                storage::kept,
+                disk::failure,
+                !found.listing().bad().isEmpty(),
+                options.limits().eventBytesMax(),
+                machine.waitingSourcesMax(),
+                machine.memory().clients,
+                VertxLoops.of(loop),
+                clock);
+        ShardCollections all = new ShardCollections(ports, keepers, options.shards(), callers);
+        steps.undoBy(() -> {
+            all.stop();
+            return Future.succeededFuture();
+        });
+        return all;
+    }
+
     // ---- start and stop
 
     private Future<Shard> deploy() {
@@ -274,6 +300,9 @@ public final class Shard {
         });
         storage.beginWork(audits);
         work.every(options.keeperLimits().idleMs(), "unused groups stay in memory", () -> work.onWorker(groups::rest));
+        if (options.shards() == 1) {
+            collections.begin(interim().isPresent());
+        }
         streams.watch(lives::changed);
         streams.view().forEach(lives::changed);
     }
@@ -282,7 +311,13 @@ public final class Shard {
     public void endReads() {
         interim().ifPresent(TierWait::release);
         reads.stop();
+        collections.stop();
         groups.stop();
+    }
+
+    /** Lets collections append nothing more. Comes before the last folds. */
+    public void endCopying() {
+        collections.stop();
     }
 
     /** Uploads nothing more, because the next owner does that. */
@@ -296,6 +331,7 @@ public final class Shard {
      * @param timeoutMs longest time for the folds and uploads
      */
     public Future<?> foldRest(long timeoutMs) {
+        endCopying();
         return sources.stop().transform(stopped -> storage.foldRest(timeoutMs));
     }
 
@@ -336,7 +372,7 @@ public final class Shard {
         return new Backend(
                 ingest,
                 many,
-                reads,
+                new CollectedReads(reads, new VertxLoops(vertx)),
                 ManyReads.of(streams, options.keeperLimits().idleMs()),
                 this::foldNow,
                 groups,
@@ -378,6 +414,10 @@ public final class Shard {
                 pruning.run(streams.view());
             }
         });
+        if (options.shards() > 1) {
+            collections.appendThrough(members.news()::around);
+            collections.begin(interim().isPresent());
+        }
         Backend backend = backend(health, members.streams(), members.news().around(keepers));
         return new InCluster(
                 backend,
@@ -414,6 +454,7 @@ public final class Shard {
                 reads,
                 audits,
                 groups,
+                collections,
                 sources,
                 storage.tier().orElse(null),
                 streams::idleCount,

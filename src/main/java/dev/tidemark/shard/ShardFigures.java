@@ -2,6 +2,7 @@ package dev.tidemark.shard;
 
 import dev.tidemark.adopt.sources.AdoptedSources;
 import dev.tidemark.archive.Archive;
+import dev.tidemark.collect.ShardCollections;
 import dev.tidemark.fold.FoldFigures;
 import dev.tidemark.group.delivery.ShardGroups;
 import dev.tidemark.keeper.IdReservation;
@@ -39,6 +40,7 @@ public record ShardFigures(
         StreamReads reads,
         Audits audits,
         ShardGroups groups,
+        ShardCollections collections,
         AdoptedSources sources,
         @Nullable TierSync tier,
         IntSupplier idleStreams,

@@ -18,14 +18,22 @@ import org.jspecify.annotations.Nullable;
  * The facts about a spread stream that never change. Member i lies i shards behind the head.
  *
  * @param windowed true if the stream has an acceptance window
+ * @param collects true for a collection
  */
-public record Spread(StreamId id, int members, boolean windowed) {
-    private static final Pattern TEXT = Pattern.compile("(\\w{11}) (\\d{1,2})( windowed)?");
+public record Spread(StreamId id, int members, boolean windowed, boolean collects) {
+    private static final Pattern TEXT = Pattern.compile("(\\w{11}) (\\d{1,2})( windowed)?( collects)?");
+
+    public Spread(StreamId id, int members, boolean windowed) {
+        this(id, members, windowed, false);
+    }
 
     /** The stream that a member belongs to. */
     public static Spread of(LiveStream member) {
         return new Spread(
-                member.id(), member.settings().spread(), member.settings().acceptanceWindowMs() > 0);
+                member.id(),
+                member.settings().spread(),
+                member.settings().acceptanceWindowMs() > 0,
+                member.settings().isCollection());
     }
 
     /** The stream that a record belongs to; null unless it is a member of a live one. */
@@ -34,7 +42,11 @@ public record Spread(StreamId id, int members, boolean windowed) {
         boolean windowed = record.settings().get(Setting.ACCEPTANCE_WINDOW) instanceof Long ms && ms > 0;
         return member == null || !member.isLive()
                 ? null
-                : new Spread(record.id(), record.fixed().spread(), windowed);
+                : new Spread(
+                        record.id(),
+                        record.fixed().spread(),
+                        windowed,
+                        record.fixed().isCollection());
     }
 
     /** The shard of a member. This rule is part of the stored data. */
@@ -57,7 +69,7 @@ public record Spread(StreamId id, int members, boolean windowed) {
 
     /** Generation, number of members and whether there is a window, for another node. */
     public String text() {
-        return generation() + " " + members + (windowed ? " windowed" : "");
+        return generation() + " " + members + (windowed ? " windowed" : "") + (collects ? " collects" : "");
     }
 
     /** Reads {@link #text}; null if the text is something else. */
@@ -67,7 +79,7 @@ public record Spread(StreamId id, int members, boolean windowed) {
         int members = generation == null ? 0 : Integer.parseInt(parts.group(2));
         return generation == null || members < 2 || members > Setting.STRIPES_MAX
                 ? null
-                : new Spread(new StreamId(name, generation), members, parts.group(3) != null);
+                : new Spread(new StreamId(name, generation), members, parts.group(3) != null, parts.group(4) != null);
     }
 
     /** The stream that a {@link ShardReads#refusalAsWhole} tells of; null for other failures. */
@@ -77,7 +89,8 @@ public record Spread(StreamId id, int members, boolean windowed) {
                 ? parseOrNull(
                         name,
                         told.get("generation") + " " + members
-                                + ("true".equals(told.get("windowed")) ? " windowed" : ""))
+                                + ("true".equals(told.get("windowed")) ? " windowed" : "")
+                                + ("true".equals(told.get("collects")) ? " collects" : ""))
                 : null;
     }
 }

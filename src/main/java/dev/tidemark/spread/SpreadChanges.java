@@ -18,6 +18,7 @@ import dev.tidemark.stream.LiveStream;
 import dev.tidemark.stream.Streams;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
+import java.util.EnumMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -72,6 +73,14 @@ public final class SpreadChanges implements Streams {
 
     @Override
     public Future<Created> put(StreamName name, Map<Setting, ?> changes) {
+        KeeperStream there = streams.find(name);
+        boolean isNew = there == null
+                || (there.membership() != null && !there.membership().isLive());
+        if (isNew
+                && changes.get(Setting.COLLECT) != null
+                && !Long.valueOf(ports.shards().count()).equals(changes.get(Setting.SPREAD))) {
+            return putCollection(name, changes);
+        }
         long members = changes.get(Setting.SPREAD) instanceof Long wanted ? wanted : 1;
         int shards = ports.shards().count();
         if (members > shards) {
@@ -88,6 +97,25 @@ public final class SpreadChanges implements Streams {
             return inTime(settle((KeeperStream) put.stream()), name)
                     .compose(settled -> put.stream().isDeleted() ? put(name, changes) : Future.succeededFuture(put));
         });
+    }
+
+    /** Each shard copies its own sources into its own member. */
+    private Future<Created> putCollection(StreamName name, Map<Setting, ?> changes) {
+        long shards = ports.shards().count();
+        if (shards > Setting.STRIPES_MAX) {
+            return Future.failedFuture(Problem.badParameter(
+                    Setting.COLLECT.key(),
+                    "this cluster has " + shards + " shards; collections are allowed with up to "
+                            + Setting.STRIPES_MAX));
+        }
+        if (changes.get(Setting.SPREAD) != null) {
+            return Future.failedFuture(Problem.badParameter(
+                    Setting.SPREAD.key(), "a collection is spread over all " + shards + " shards; leave out spread"));
+        }
+        Map<Setting, @Nullable Object> all = new EnumMap<>(Setting.class);
+        all.putAll(changes);
+        all.put(Setting.SPREAD, shards);
+        return put(name, all);
     }
 
     @Override

@@ -20,7 +20,9 @@ import dev.tidemark.read.TailAnswer;
 import dev.tidemark.read.Unread;
 import dev.tidemark.read.Verification;
 import dev.tidemark.read.View;
+import dev.tidemark.remote.ShardReads;
 import dev.tidemark.retention.FoldRequests;
+import dev.tidemark.stream.Collected;
 import io.vertx.core.Future;
 import org.jspecify.annotations.Nullable;
 
@@ -106,6 +108,21 @@ public final class SpreadReads implements Reads, FoldRequests {
     @Override
     public Future<Quiet> await(StreamName name, @Nullable Cursor after, long waitMs) {
         return map.known(name) == null ? whole.await(name, after, waitMs) : Future.succeededFuture(Quiet.NO);
+    }
+
+    @Override
+    public @Nullable Future<Collected> collected(StreamName name, long waitMs) {
+        Spread known = map.known(name);
+        if (known == null || !known.collects()) {
+            return whole.collected(name, waitMs);
+        }
+        SpreadStream stream = map.stream(known);
+        Collected silent = Collected.unknown("a shard doesn't respond");
+        return stream.askAll(
+                        waitMs + SEAM_MS,
+                        member -> stream.call(member, ShardReads.class, (calls, id) -> calls.collected(name, waitMs)))
+                .map(all -> all.stream().map(one -> one.orElse(silent)).reduce(Collected.WHOLE, Collected::and))
+                .otherwise(silent);
     }
 
     @Override

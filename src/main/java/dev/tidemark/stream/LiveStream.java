@@ -252,6 +252,11 @@ public interface LiveStream {
         return follow(onAdvance);
     }
 
+    /** Retention removes no event above this position, because a collection needs the copies after its checkpoint. */
+    default Position prunableThrough() {
+        return Position.MAX;
+    }
+
     /** True if the stream may become idle, or {@link #isIdleAndWhole}. */
     default boolean isWatchable() {
         return false;

@@ -28,6 +28,16 @@ public interface Streams {
         return null;
     }
 
+    /**
+     * Waits until a collection has the events that its sources have acknowledged by now. Never fails.
+     *
+     * @param waitMs longest wait. There is none if the lag is greater
+     * @return null unless the stream is known to be a collection
+     */
+    default @Nullable Future<Collected> collected(StreamName name, long waitMs) {
+        return null;
+    }
+
     /** The failure of a request whose stream isn't here. */
     default Problem absent(StreamName name) {
         return Objects.requireNonNullElseGet(doubtOfOwner(), () -> Problem.noStream(name));

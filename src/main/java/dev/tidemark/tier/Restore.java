@@ -193,6 +193,9 @@ public final class Restore {
             if (!name.isJournal() && stream.record().membership() == null) {
                 wanted.add(name.isShared() ? name : name.journal());
                 wanted.add(name);
+                if (stream.record().fixed().isCollection()) {
+                    wanted.add(name.checkpoints());
+                }
             }
             if (stream.record().fixed().spread() > 1) {
                 spread.put(name, stream.record());

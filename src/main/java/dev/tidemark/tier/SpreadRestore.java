@@ -7,6 +7,7 @@ import dev.tidemark.archive.StreamRecords;
 import dev.tidemark.archive.data.Disk;
 import dev.tidemark.archive.store.StreamArchive;
 import dev.tidemark.catalog.StreamRecord;
+import dev.tidemark.event.StoredFormat;
 import dev.tidemark.event.id.Gap;
 import dev.tidemark.event.id.Position;
 import dev.tidemark.event.settings.Setting;
@@ -18,6 +19,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.UnaryOperator;
+import org.slf4j.LoggerFactory;
 
 /**
  * Makes one stream with k stripes of the k members in a backup. Each member is first restored as any stream is, which turns its damage into
@@ -87,9 +89,16 @@ final class SpreadRestore {
         Map<Setting, Object> settings = new EnumMap<>(Setting.class);
         settings.putAll(whole.settings());
         settings.remove(Setting.SPREAD);
+        if (settings.remove(Setting.COLLECT) != null) {
+            LoggerFactory.getLogger(SpreadRestore.class)
+                    .warn(
+                            "stream '{}' is no collection any more, because the number of shards changes",
+                            whole.id().name());
+        }
         settings.put(Setting.STRIPES, (long) members.size());
-        StreamRecord record =
-                new StreamRecord(whole.id(), settings, whole.createdMs(), false, null, whole.revision(), null, null);
+        StreamRecord record = new StreamRecord(
+                        whole.id(), settings, whole.createdMs(), false, null, whole.revision(), null, null)
+                .withEventsFormat(whole.storedFormat() >= StoredFormat.COLLECTIONS ? whole.storedFormat() : 0);
         new StreamRecords(root).create(record);
         AtomicLong foldMs = new AtomicLong();
         try (Archive archives = new Archive(root, Restore.LIMITS, foldMs::get);

@@ -87,6 +87,9 @@ class PackageRulesTest {
     static final ArchRule RUNTIME = mayUse("runtime");
 
     @ArchTest
+    static final ArchRule COLLECT = mayUse("collect", "stream", "keeper", "read");
+
+    @ArchTest
     static final ArchRule BLOCK = mayUse("block");
 
     @ArchTest
@@ -206,6 +209,7 @@ class PackageRulesTest {
             "read",
             "group",
             "remote",
+            "collect",
             "spread",
             "backend");
 

@@ -132,7 +132,8 @@ final class KeyedWork {
                     .filter(event -> event.state() == State.HELD && event.dueInMs() > QUICK_MS)
                     .map(PendingPage.Event::id)
                     .forEach(id -> world.check(
-                            states.get(id) == State.HELD && !ids.contains(id),
+                            (states.containsKey(id) ? states.get(id) == State.HELD : stream.mayLack(id))
+                                    && !ids.contains(id),
                             "%s passes the held event %s",
                             group.id,
                             id));

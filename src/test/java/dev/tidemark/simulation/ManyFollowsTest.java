@@ -32,7 +32,7 @@ import org.junit.jupiter.params.provider.EnumSource;
 
 /** Subscriptions that share a connection take turns, and park. Each gets what it would get alone. */
 class ManyFollowsTest {
-    private static final class Client {
+    static final class Client {
         final ShardScene scene;
         final SharedConnection connection;
         /** The stream of each batch. */
@@ -50,10 +50,14 @@ class ManyFollowsTest {
         }
 
         Messages follow(String stream, String after) {
+            return follow(stream, after, false);
+        }
+
+        Messages follow(String stream, String after, boolean closeOnGap) {
             Messages got = new Messages(this, stream);
             connection.loop.post(() -> got.subscription = connection.subscribe(
                     new StreamName(stream),
-                    new SubscribeRequest(after, -1, View.LIVE, false, SubscribeRequest.Slow.ARCHIVE),
+                    new SubscribeRequest(after, -1, View.LIVE, closeOnGap, SubscribeRequest.Slow.ARCHIVE),
                     got));
             return got;
         }
@@ -69,7 +73,7 @@ class ManyFollowsTest {
         }
     }
 
-    private static final class Messages implements Subscriber {
+    static final class Messages implements Subscriber {
         final List<String> all = new ArrayList<>();
         final Client client;
         final String stream;
@@ -213,10 +217,13 @@ class ManyFollowsTest {
             Client client = new Client(s);
             Messages live = client.follow("live", "latest");
             live.are("hello caught_up");
-            client.take(1);
             List<Messages> histories = sent.keySet().stream()
                     .map(name -> client.follow(name, "earliest"))
                     .toList();
+            client.connection.loop.post(() -> histories.forEach(got -> got.subscription.pause()));
+            histories.forEach(got -> got.are("hello"));
+            client.take(1);
+            client.connection.loop.post(() -> histories.forEach(got -> got.subscription.resume()));
             s.run(3_000);
             assertTrue(client.batches.size() <= 4, client.batches::toString);
             s.append("live", "b");

@@ -8,7 +8,9 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import dev.tidemark.event.id.StreamName;
 import dev.tidemark.livelog.FakeLiveLog;
+import io.vertx.core.Future;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -168,6 +170,21 @@ class RecordScriptsTest {
             assertFalse(s.has("s"));
             s.run(30_000);
             assertEquals(Set.of(), s.objects("s/s/").keySet());
+        });
+    }
+
+    @Test
+    void noMemberIsCreatedBeforeTheTierHasItsHead() throws Exception {
+        ShardScene.play(Plan.Kind.CLUSTER, "cluster.shards=3", s -> {
+            s.run(10_000);
+            StreamName name = new StreamName("wide");
+            s.world.refusedWrites = "put .*/wide/.*";
+            Future<?> created = s.site.ownerOf(s.site.shardOf(name, 0))
+                    .send(backend -> backend.ingest().put(name, Map.of("spread", 3)));
+            s.runUntil("the creation ends", created::isComplete);
+            assertTrue(created.failed());
+            s.world.refusedWrites = "";
+            s.await(s.site.send(name, "again", backend -> backend.ingest().put(name, Map.of("spread", 3))));
         });
     }
 }

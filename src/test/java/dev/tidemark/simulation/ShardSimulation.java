@@ -43,6 +43,7 @@ final class ShardSimulation {
     private final Consumers consumers;
     private final Sequences sequences;
     private final Operator operator;
+    private final List<CollectionClient> collections;
     private final Map<StreamId, Follower> followers = new HashMap<>();
 
     ShardSimulation(World world, Path work) {
@@ -56,6 +57,12 @@ final class ShardSimulation {
         consumers = new Consumers(world, site, model);
         sequences = new Sequences(world, site, model);
         operator = new Operator(world, site, model);
+        collections = plan.streams().stream()
+                .map(kind -> kind.stream.value().substring(0, 1))
+                .distinct()
+                .limit(world.planDice.oneOf(List.of(0, 1, 3)))
+                .map(prefix -> new CollectionClient(world, site, model, prefix))
+                .toList();
     }
 
     /** @throws AssertionError if the shard breaks a promise */
@@ -67,6 +74,9 @@ final class ShardSimulation {
             site.start();
             for (int i = 0; i < STEPS; i++) {
                 step();
+                if (!collections.isEmpty() && world.oneIn(6)) {
+                    world.oneOf(collections).use();
+                }
                 pause(world.random.nextInt(world.oneIn(3) ? 100 : 5));
             }
             for (History stream : streams()) {
@@ -87,6 +97,7 @@ final class ShardSimulation {
                 streams().forEach(readers::read);
             }
             readEverything();
+            collections.forEach(CollectionClient::end);
             if (plan.inCluster()) {
                 operator.checkPlacement();
                 operator.checkStreams(streams());
@@ -122,6 +133,7 @@ final class ShardSimulation {
         plan.streams().forEach(model::look);
 
         model.age();
+        collections.forEach(CollectionClient::look);
         List<ArchiveTroubles.Trouble> damage = site.shards()
                 .flatMap(shard -> shard.figures().archive().troubles().all().stream())
                 .toList();

@@ -50,7 +50,7 @@ class SpoiledCopiesTest {
                         .toList();
     }
 
-    private static Path oldestFile(ShardScene server, String folder) throws IOException {
+    static Path oldestFile(ShardScene server, String folder) throws IOException {
         return server.directory().resolve(rollFiles(server, folder).get(0));
     }
 

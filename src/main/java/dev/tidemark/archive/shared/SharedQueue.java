@@ -220,6 +220,7 @@ public final class SharedQueue {
                 && isAdmitted
                 && settings.arrivesInOrder()
                 && record.membership() == null
+                && !record.staysDirect()
                 && (!record.id().name().isJournal() || hasPieces)
                 && (!record.id().generation().isAdopted() || !options.isAuto());
     }

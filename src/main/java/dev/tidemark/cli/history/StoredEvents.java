@@ -9,6 +9,7 @@ import dev.tidemark.client.TidemarkException;
 import dev.tidemark.event.ContentType;
 import dev.tidemark.event.Finish;
 import dev.tidemark.event.NewEvent;
+import dev.tidemark.event.ReservedType;
 import dev.tidemark.event.id.EventId;
 import dev.tidemark.event.json.JsonScanner;
 import java.time.Instant;
@@ -69,7 +70,7 @@ public final class StoredEvents implements AutoCloseable {
         if (stored.isFinish() != Finish.is(line.type())) {
             return "finish";
         }
-        if (!stored.contentType().equals(Finish.shown(line.type()))) {
+        if (!stored.contentType().equals(ReservedType.shown(line.type()))) {
             return "content type";
         }
         boolean json = ContentType.isJson(line.type());

@@ -82,6 +82,7 @@ public final class ClusterInit {
         TierContents contents = look();
         checkSource(contents);
         checkTarget(before, contents);
+        mirror.tellOfCollections(contents.streams().stream().map(TierContents.Held::record));
         Map<StreamId, ArchiveCount> ends = new HashMap<>();
         StopMark mark = trueMark(contents, ends);
         State goal = mark != null ? State.WHOLE : options.acceptsLoss() ? State.WITH_GAP : State.COPYING;

@@ -59,6 +59,7 @@ public final class ClusterRestore {
                 contents.streams().stream().map(TierContents.Held::record).toList();
         checkSource(contents, records);
         BackupRun.warning(backup).ifPresent(progress);
+        mirror.tellOfCollections(records.stream());
         checkDamage();
 
         InitNote note = new InitNote(

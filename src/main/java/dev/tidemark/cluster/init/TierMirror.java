@@ -18,6 +18,7 @@ import java.util.Set;
 import java.util.UUID;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** The tier of a cluster before its first start, while one run copies objects there. Blocks. */
@@ -186,5 +187,14 @@ final class TierMirror {
 
     Outcome outcome(InitNote.State state, int streams) {
         return new Outcome(state, streams, copied, copiedBytes, removed);
+    }
+
+    /** Names the collections that the new cluster's shards will turn into ordinary streams. */
+    void tellOfCollections(Stream<StreamRecord> records) {
+        records.filter(record -> record.fixed().isCollection() && record.fixed().spread() != options.shards())
+                .forEach(
+                        record -> progress.accept(
+                                "stream '" + record.id().name()
+                                        + "' keeps its events, but loses the setting collect, because the number of shards changes; create a new collection"));
     }
 }

@@ -1,6 +1,7 @@
 package dev.tidemark.event.filter;
 
 import dev.tidemark.event.Finish;
+import dev.tidemark.event.ReservedType;
 import dev.tidemark.event.chunk.Chunk;
 import dev.tidemark.event.chunk.Slice;
 import java.util.ArrayList;
@@ -20,9 +21,9 @@ public final class Sieve {
         payload = new Payload(filter.paths);
     }
 
-    /** True if the payload, {@code length} bytes of {@code source}, matches. The finish of a stream passes every filter. */
+    /** True if the payload, {@code length} bytes of {@code source}, matches. A finish and a notice pass every filter. */
     public boolean passes(String type, byte[] source, int from, int length) {
-        if (Finish.is(type)) {
+        if (Finish.is(type) || ReservedType.isNotice(type)) {
             return true;
         }
         payload.load(type, source, from, from + length);

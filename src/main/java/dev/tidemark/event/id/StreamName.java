@@ -17,6 +17,7 @@ public record StreamName(String value) implements Comparable<StreamName> {
     /** Begins with a control character. So no other stream has such a name, and journals sort before all others. */
     private static final String JOURNAL = "\u001fgroups/";
 
+    private static final String CHECKPOINTS = "\u001fcollect/";
     private static final String SHARED = "\u001fshared/";
     /** The queue that young streams share, and its index. Each is stored like a stream. */
     public static final StreamName SHARED_QUEUE = new StreamName(SHARED + "queue");
@@ -34,7 +35,7 @@ public record StreamName(String value) implements Comparable<StreamName> {
     /** @throws Problem {@link Problem.Kind#BAD_REQUEST} naming the rule that the name breaks */
     public StreamName {
         if (!value.startsWith(SHARED)) {
-            check(value.startsWith(JOURNAL) ? value.substring(JOURNAL.length()) : value);
+            check(isJournal(value) ? ownerOf(value) : value);
         } else if (!value.equals(SHARED + "queue") && !value.equals(SHARED + "index")) {
             check(value);
         }
@@ -46,7 +47,7 @@ public record StreamName(String value) implements Comparable<StreamName> {
      * @throws Problem {@link Problem.Kind#BAD_REQUEST}, also for the name of a journal
      */
     public static StreamName ofUser(String value) {
-        if (value.startsWith(JOURNAL) || value.startsWith(SHARED)) {
+        if (isJournal(value) || value.startsWith(SHARED)) {
             check(value);
         }
         return new StreamName(value);
@@ -62,8 +63,30 @@ public record StreamName(String value) implements Comparable<StreamName> {
         return JOURNAL + prefix;
     }
 
+    /** The name of the journal that holds this collection's checkpoints. */
+    public StreamName checkpoints() {
+        return new StreamName(CHECKPOINTS + value);
+    }
+
+    /** True for a journal of groups or of checkpoints. */
     public boolean isJournal() {
+        return isJournal(value);
+    }
+
+    private static boolean isJournal(String value) {
+        return value.startsWith(JOURNAL) || value.startsWith(CHECKPOINTS);
+    }
+
+    private static String ownerOf(String journal) {
+        return journal.substring(journal.indexOf('/') + 1);
+    }
+
+    public boolean isOfGroups() {
         return value.startsWith(JOURNAL);
+    }
+
+    public boolean isOfCheckpoints() {
+        return value.startsWith(CHECKPOINTS);
     }
 
     /** True for {@link #SHARED_QUEUE} and {@link #SHARED_INDEX}. */
@@ -78,7 +101,7 @@ public record StreamName(String value) implements Comparable<StreamName> {
 
     /** For a journal, the name of its stream; else this name. */
     public StreamName owner() {
-        return isJournal() ? new StreamName(value.substring(JOURNAL.length())) : this;
+        return isJournal() ? new StreamName(ownerOf(value)) : this;
     }
 
     private static void check(String value) {
@@ -175,6 +198,8 @@ public record StreamName(String value) implements Comparable<StreamName> {
         if (isShared()) {
             return equals(SHARED_QUEUE) ? "(shared queue)" : "(index of the shared queue)";
         }
-        return isJournal() ? owner() + " (journal of groups)" : Problem.visible(value);
+        return isJournal()
+                ? owner() + (isOfGroups() ? " (journal of groups)" : " (checkpoints)")
+                : Problem.visible(value);
     }
 }

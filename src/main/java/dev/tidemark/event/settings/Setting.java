@@ -2,6 +2,7 @@ package dev.tidemark.event.settings;
 
 import dev.tidemark.event.ContentType;
 import dev.tidemark.event.id.Problem;
+import dev.tidemark.event.id.StreamName;
 import dev.tidemark.event.time.TimeText;
 import java.time.Instant;
 import java.util.List;
@@ -11,7 +12,7 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One setting of a stream: its name, the form of its value, what is allowed and the built-in default. The value of a choice or a media type is a
+ * One setting of a stream: its name, the form of its value, what is allowed and the built-in default. The value of a choice, a prefix or a media type is a
  * {@link String}. The others are {@link Long}s: a count, milliseconds, bytes, or {@link Units#NONE}.
  */
 public enum Setting {
@@ -34,7 +35,8 @@ public enum Setting {
     EXPIRE_AFTER("expire_after", Form.DURATION, Units.NONE, 1_000, Setting.CENTURY_MS, true),
     EXPIRE_FROM("expire_from", "append", "use"),
     EXPIRE_AT("expire_at", Form.TIME, Units.NONE, TimeText.FIRST_MS, TimeText.LAST_MS, true),
-    CONTENT_TYPE("content_type", Form.MEDIA_TYPE, Units.NONE, 0, 0, true);
+    CONTENT_TYPE("content_type", Form.MEDIA_TYPE, Units.NONE, 0, 0, true),
+    COLLECT("collect", Form.PREFIX, Units.NONE, 0, 0, false);
 
     /** Forms of a value. Another form needs a case in {@link #read} and {@link #format}. */
     public enum Form {
@@ -43,7 +45,8 @@ public enum Setting {
         SIZE,
         CHOICE,
         TIME,
-        MEDIA_TYPE
+        MEDIA_TYPE,
+        PREFIX
     }
 
     /** Greatest number of stripes. A cursor among provisional events names a place in each stripe, and must fit a request line. */
@@ -109,12 +112,12 @@ public enum Setting {
 
     /** True if the setting can only be chosen when the stream is created. */
     public boolean fixedAtCreation() {
-        return this == STRIPES || this == ROLL || this == SPREAD || this == CONTENT_TYPE;
+        return this == STRIPES || this == ROLL || this == SPREAD || this == CONTENT_TYPE || this == COLLECT;
     }
 
     /** True if the setting has no default in the configuration, and is shown only where it is set. */
     public boolean isOptional() {
-        return this == EXPIRE_FROM || this == EXPIRE_AT || this == CONTENT_TYPE;
+        return this == EXPIRE_FROM || this == EXPIRE_AT || this == CONTENT_TYPE || this == COLLECT;
     }
 
     /** True for a time after which the server ends a stream without appends. No default can set one, so no change of the configuration deletes a stream. */
@@ -159,6 +162,7 @@ public enum Setting {
             case CHOICE -> parseChoice(text);
             case TIME -> parsed(text, TimeText::parse);
             case MEDIA_TYPE -> parsed(text, ContentType::normalize);
+            case PREFIX -> parsePrefix(text);
         };
     }
 
@@ -190,6 +194,16 @@ public enum Setting {
         return Long.parseLong(text);
     }
 
+    private static Object parsePrefix(String text) {
+        if (text.isEmpty() || text.endsWith("*")) {
+            throw new IllegalArgumentException("'" + Problem.quote(text)
+                    + "' isn't a prefix; allowed is the beginning of the names without '*', such as orders/");
+        }
+        return text.matches("\\.\\.?")
+                ? text
+                : parsed(text, prefix -> StreamName.ofUser(prefix).value());
+    }
+
     private String parseChoice(String text) {
         if (!choices.contains(text)) {
             throw new IllegalArgumentException(
@@ -204,7 +218,7 @@ public enum Setting {
             return "none";
         }
         return switch (form) {
-            case COUNT, CHOICE, MEDIA_TYPE -> value;
+            case COUNT, CHOICE, MEDIA_TYPE, PREFIX -> value;
             case TIME -> Instant.ofEpochMilli((Long) value).toString();
             case DURATION -> Units.formatDuration((Long) value);
             case SIZE -> Units.formatSize((Long) value);

@@ -30,6 +30,7 @@ public record StreamSettings(Map<Setting, Object> values) {
     /** @throws IllegalArgumentException naming the setting that contradicts others */
     public StreamSettings {
         values = Collections.unmodifiableMap(new EnumMap<>(values));
+        checkCollection(values);
         long liveMs = number(values, Setting.LIVE_MAX_AGE);
         long archiveMs = number(values, Setting.ARCHIVE_MAX_AGE);
         long reachMs = number(values, Setting.CHUNK_DURATION) + number(values, Setting.ACCEPTANCE_WINDOW);
@@ -58,6 +59,26 @@ public record StreamSettings(Map<Setting, Object> values) {
         }
     }
 
+    private static void checkCollection(Map<Setting, ?> values) {
+        if (!isSet(values, Setting.COLLECT)) {
+            return;
+        }
+        for (Setting setting : List.of(
+                Setting.STRIPES,
+                Setting.ACCEPTANCE_WINDOW,
+                Setting.FINISH_AFTER_IDLE,
+                Setting.EXPIRE_AFTER,
+                Setting.EXPIRE_FROM,
+                Setting.EXPIRE_AT,
+                Setting.CONTENT_TYPE)) {
+            if (isSet(values, setting)) {
+                throw new IllegalArgumentException(
+                        setting.key()
+                                + " isn't possible in a collection; allowed are the settings of retention and memory, such as archive_max_age");
+            }
+        }
+    }
+
     private static void checkOptional(Map<Setting, ?> values) {
         if (isSet(values, Setting.CONTENT_TYPE) && !allows(values, Setting.FINISH_AFTER_IDLE)) {
             throw new IllegalArgumentException("content_type isn't possible with several stripes or members, or with an"
@@ -76,6 +97,7 @@ public record StreamSettings(Map<Setting, Object> values) {
 
     private static boolean allows(Map<Setting, ?> values, Setting lifetime) {
         return number(values, Setting.SPREAD) == 1
+                && !isSet(values, Setting.COLLECT)
                 && (lifetime == Setting.EXPIRE_AFTER
                         || (number(values, Setting.STRIPES) == 1 && number(values, Setting.ACCEPTANCE_WINDOW) == 0));
     }
@@ -263,6 +285,15 @@ public record StreamSettings(Map<Setting, Object> values) {
     /** Null if the stream has none. */
     public @Nullable String contentType() {
         return value(Setting.CONTENT_TYPE) instanceof String type ? type : null;
+    }
+
+    /** The prefix of a collection's sources; null for other streams. */
+    public @Nullable String collect() {
+        return value(Setting.COLLECT) instanceof String prefix ? prefix : null;
+    }
+
+    public boolean isCollection() {
+        return collect() != null;
     }
 
     /** The shorter one of the two lifetimes; {@link Units#NONE} if the stream has none. */

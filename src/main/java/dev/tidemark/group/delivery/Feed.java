@@ -1,6 +1,7 @@
 package dev.tidemark.group.delivery;
 
 import dev.tidemark.event.Finish;
+import dev.tidemark.event.ReservedType;
 import dev.tidemark.event.chunk.Chunk;
 import dev.tidemark.event.chunk.Slice;
 import dev.tidemark.event.filter.Filter;
@@ -12,6 +13,7 @@ import dev.tidemark.group.journal.KnownGap;
 import dev.tidemark.read.ReadPage;
 import dev.tidemark.read.Reads;
 import io.vertx.core.Future;
+import java.nio.charset.StandardCharsets;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Deque;
@@ -125,6 +127,17 @@ final class Feed {
                 .orElse(null);
     }
 
+    /** The payload of the notice that {@link #gapAhead} stands for; null if that is a gap of the stream itself. */
+    @Nullable
+    String noticeAhead() {
+        return items.stream()
+                .filter(item -> item.gap != null)
+                .findFirst()
+                .map(Item::events)
+                .map(notice -> new String(notice.chunk().payload(notice.from()), StandardCharsets.UTF_8))
+                .orElse(null);
+    }
+
     /** True if the stream has events within {@link #gapAhead}. */
     boolean hasEventsWithin(Gap gap) {
         return items.stream()
@@ -227,13 +240,28 @@ final class Feed {
         int from = all.from();
         for (Slice kept : all.isEmpty() ? List.<Slice>of() : sieve == null ? List.of(all) : sieve.keep(List.of(all))) {
             skip(new Slice(all.chunk(), from, kept.from()), kept.from() - from);
-            reach(kept);
-            items.add(new Item(kept, null, 0, through, ordinal));
+            addKept(kept);
             events += kept.count();
             bytes += kept.jsonBytes();
             from = kept.to();
         }
         skip(new Slice(all.chunk(), from, all.to()), all.to() - from);
+    }
+
+    /** The notice of a collection is both an event and a gap: a group delivers it, or stops before it. */
+    private void addKept(Slice kept) {
+        Chunk chunk = kept.chunk();
+        for (int from = kept.from(), to; from < kept.to(); from = to) {
+            boolean isNotice = ReservedType.isNotice(chunk.type(from));
+            to = from + 1;
+            while (!isNotice && to < kept.to() && !ReservedType.isNotice(chunk.type(to))) {
+                to++;
+            }
+            Slice run = new Slice(chunk, from, to);
+            Gap gap = isNotice ? new Gap(through, run.first(), Gap.Reason.LOST) : null;
+            reach(run);
+            items.add(new Item(run, gap, 0, through, ordinal));
+        }
     }
 
     private void skip(Slice skipped, int filtered) {

@@ -382,6 +382,17 @@ final class Takes {
 
     private Turn stop(Waiting next, Gap gap, boolean hasEvents) {
         Generation generation = ledger.source.id().generation();
+        String notice = feed == null ? null : feed.noticeAhead();
+        if (notice != null) {
+            fail(
+                    next,
+                    verbs.stopped(
+                            "a source lacks events: " + notice,
+                            gap.reason(),
+                            "move the group after " + generation.idText(gap.to()) + " to go on",
+                            gap.to()));
+            return Turn.ANSWERED;
+        }
         String cause = gap.reason() == Gap.Reason.RESET
                 ? "the stream's key was written anew"
                 : (hasEvents ? "some" : "the") + " events up to " + generation.idText(gap.to()) + " are missing";

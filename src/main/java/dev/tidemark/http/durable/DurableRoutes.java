@@ -43,7 +43,7 @@ public final class DurableRoutes {
 
     public DurableRoutes(Backend backend, LiveReads live, HttpOptions options, HttpFigures figures) {
         ingest = backend.ingest();
-        reads = backend.reads();
+        reads = backend.reads().asStored();
         this.live = live;
         this.options = options;
         this.figures = figures;

@@ -170,7 +170,9 @@ public final class EventNumbering {
         if (last != null) {
             return last;
         }
-        if (stream.siblings != null && (events.get(0).importId() != null || append.expectedEnd != null)) {
+        if (stream.siblings != null
+                && !stream.settings().isCollection()
+                && (events.get(0).importId() != null || append.expectedEnd != null)) {
             return Problem.badRequest(
                     "stream '" + stream.name() + "' is spread, and its members give ids side by side; so "
                             + (append.expectedEnd == null

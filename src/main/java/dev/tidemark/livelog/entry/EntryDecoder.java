@@ -6,10 +6,10 @@ import dev.tidemark.event.BodyHash;
 import dev.tidemark.event.ContentType;
 import dev.tidemark.event.Event;
 import dev.tidemark.event.EventExtras;
-import dev.tidemark.event.Finish;
 import dev.tidemark.event.Producer;
 import dev.tidemark.event.RequestIds;
 import dev.tidemark.event.RequestMark;
+import dev.tidemark.event.ReservedType;
 import dev.tidemark.event.chunk.ByteScan;
 import dev.tidemark.event.id.EventId;
 import dev.tidemark.event.id.OrdinalRange;
@@ -288,7 +288,7 @@ public final class EntryDecoder {
 
     private static boolean isNormalized(String type) {
         try {
-            return Finish.is(type) || ContentType.normalize(type).equals(type);
+            return ReservedType.is(type) || ContentType.normalize(type).equals(type);
         } catch (Problem notAType) {
             return false;
         }

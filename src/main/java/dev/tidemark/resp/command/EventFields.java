@@ -3,8 +3,8 @@ package dev.tidemark.resp.command;
 import dev.tidemark.event.ContentType;
 import dev.tidemark.event.Event;
 import dev.tidemark.event.Fields;
-import dev.tidemark.event.Finish;
 import dev.tidemark.event.NewEvent;
+import dev.tidemark.event.ReservedType;
 import dev.tidemark.event.chunk.Chunk;
 import dev.tidemark.event.id.EventId;
 import dev.tidemark.resp.protocol.ReplyWriter;
@@ -41,7 +41,7 @@ final class EventFields {
             return Fields.fromJson(chunk.payload(i));
         }
         byte[] payload = chunk.payload(i);
-        String type = Finish.shown(chunk.type(i));
+        String type = ReservedType.shown(chunk.type(i));
         List<byte[]> own = type.equals(ContentType.FIELDS) ? ownOrNull(payload) : null;
         if (own != null) {
             return own;

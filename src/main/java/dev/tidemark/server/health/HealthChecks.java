@@ -102,6 +102,10 @@ public final class HealthChecks implements Health {
         } else if (!shard.interim().get().isEmpty()) {
             checks.add(warned("tier", List.of(shard.interim().get())));
         }
+        List<String> lagging = shard.collections().warnings();
+        if (!lagging.isEmpty()) {
+            checks.add(warned("collections", lagging));
+        }
         List<String> groups = shard.groups().warnings();
         if (!groups.isEmpty()) {
             checks.add(warned("groups", groups));

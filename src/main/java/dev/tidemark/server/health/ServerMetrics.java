@@ -37,6 +37,10 @@ final class ServerMetrics {
         redis(shard.pressure().usage());
         folds(shard.foldFigures());
         reads(shard.reads());
+        out.gauge(
+                "tidemark_collect_lag_seconds",
+                "Age of the oldest event or source that waits for a collection",
+                shard.collections().lagMs() / 1e3);
         streams(streams);
         for (StreamTotals.Chosen chosen : streams.chosen()) {
             out.labelled("stream", chosen.stream().name().value(), () -> stream(chosen.stream(), chosen.seam()));

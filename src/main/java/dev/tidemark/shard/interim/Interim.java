@@ -56,7 +56,7 @@ public final class Interim implements ArchivedState, RecordStore {
     public ArchiveReader archive(LiveStream stream) {
         EndText found = table.of(stream.id());
         StreamEnd end = end(stream, found);
-        HeldJournal held = stream.name().isJournal()
+        HeldJournal held = stream.name().isOfGroups()
                 ? new HeldJournal(reader, stream.stripe(0), end.count().watermark())
                 : null;
         return new FarArchive(stream.id(), found == null ? Position.ZERO : found.copied(), end, held);

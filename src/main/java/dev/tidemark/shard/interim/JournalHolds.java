@@ -21,7 +21,7 @@ public final class JournalHolds {
 
     /** Lowers the marks of journals. A journal that this owner hasn't loaded doesn't grow, and isn't trimmed at all. */
     public SafeMark limit(SafeMark trimmable) {
-        return stream -> stream.name().isJournal()
+        return stream -> stream.name().isOfGroups()
                 ? Position.min(trimmable.of(stream), trimmableThrough.getOrDefault(stream, Position.ZERO))
                 : trimmable.of(stream);
     }

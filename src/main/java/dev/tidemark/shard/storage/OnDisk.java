@@ -333,6 +333,7 @@ public class OnDisk implements Storage {
             KeeperStream stream = streams().find(id);
             return stream != null
                     && !stream.isMerged()
+                    && !stream.record().staysDirect()
                     && !id.generation().isAdopted()
                     && stream.settings().arrivesInOrder()
                     && !stream.snapshot(0).hasWindow();

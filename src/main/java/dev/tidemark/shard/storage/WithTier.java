@@ -241,7 +241,9 @@ public class WithTier extends OnDisk {
                         stream.settings(),
                         () -> store.folder(id),
                         ((KeeperStream) stream).record().revision(),
-                        stream.archiveCut().segments()));
+                        stream.archiveCut().segments(),
+                        Position.ZERO,
+                        stream.prunableThrough()));
             }
             if (isYoung) {
                 young.source().ifPresent(sources::add);

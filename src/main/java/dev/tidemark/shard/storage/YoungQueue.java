@@ -309,7 +309,8 @@ final class YoungQueue {
                         () -> entries,
                         0,
                         queue.inTier().cut(),
-                        queue.inTier().awaited()));
+                        queue.inTier().awaited(),
+                        Position.MAX));
     }
 
     /** See {@link TierSync.Ports#withYoung}. */

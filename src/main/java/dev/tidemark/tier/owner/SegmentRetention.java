@@ -51,7 +51,7 @@ final class SegmentRetention {
         if (!isHidden && !stream.settings().prunesArchive() && stream.cut().equals(Position.ZERO)) {
             return 0;
         }
-        Position bound = isHidden ? stream.cut() : localBegin;
+        Position bound = isHidden ? stream.cut() : Position.min(localBegin, stream.prunable());
         long neededFromMs = segments.through().ms() - Restore.neededMs(stream.settings());
         int free = (int) segments.parts().stream()
                 .limit(Math.max(0, segments.parts().size() - 1))

@@ -99,6 +99,7 @@ public final class TierUpload {
      * @param revision of its record, which may change without its settings
      * @param cut segments up to here go; see {@link dev.tidemark.stream.ArchiveCut}
      * @param awaited events up to here are uploaded at the next beat
+     * @param prunable see {@link dev.tidemark.stream.LiveStream#prunableThrough}
      */
     public record Source(
             StreamId id,
@@ -106,14 +107,15 @@ public final class TierUpload {
             Supplier<? extends ArchiveReader> archive,
             long revision,
             Position cut,
-            Position awaited) {
+            Position awaited,
+            Position prunable) {
         public Source(
                 StreamId id,
                 StreamSettings settings,
                 Supplier<? extends ArchiveReader> archive,
                 long revision,
                 Position cut) {
-            this(id, settings, archive, revision, cut, Position.ZERO);
+            this(id, settings, archive, revision, cut, Position.ZERO, Position.MAX);
         }
 
         /** A stream that applies its limits itself. */

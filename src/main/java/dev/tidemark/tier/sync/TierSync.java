@@ -8,6 +8,7 @@ import dev.tidemark.event.ArchiveSize;
 import dev.tidemark.event.id.Position;
 import dev.tidemark.event.id.Problem;
 import dev.tidemark.event.id.StreamId;
+import dev.tidemark.event.settings.Membership;
 import dev.tidemark.event.settings.Units;
 import dev.tidemark.runtime.Clock;
 import dev.tidemark.runtime.Workers;
@@ -498,7 +499,10 @@ public final class TierSync {
 
     private Future<Void> keep(LiveStream stream, Position through, long sinceNs) {
         BooleanSupplier awaited = () -> clock.monotonicNs() - sinceNs < AWAITED_NS && !stream.isDeleted();
-        BooleanSupplier kept = () -> !safe.of(stream.id()).isBefore(through);
+        // A new head has no event yet, but its record must be there before any other member.
+        BooleanSupplier kept = () -> Membership.NEW_HEAD.equals(stream.membership())
+                ? has(stream.id(), through)
+                : !safe.of(stream.id()).isBefore(through);
         return uploads.call(() -> {
                     // One upload serves all clients that were waiting in line.
                     if (!kept.getAsBoolean() && awaited.getAsBoolean()) {

@@ -215,6 +215,11 @@ public final class SimulatedMachine implements Machine, Network {
     }
 
     @Override
+    public int waitingSourcesMax() {
+        return isSmall ? 1 : 8;
+    }
+
+    @Override
     public int visitsMax() {
         return isSmall ? 1 : 100;
     }

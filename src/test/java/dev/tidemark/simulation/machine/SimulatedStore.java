@@ -56,6 +56,9 @@ record SimulatedStore(World world, SimulatedMachine machine, NavigableMap<String
     @Override
     public byte[] get(String name, long from, int length) throws IOException {
         reach();
+        if (name.matches(world.refusedReads)) {
+            throw new IOException("the tier refuses " + name);
+        }
         byte[] object = bucket.get(name);
         if (object == null) {
             throw new NoSuchFileException(name);

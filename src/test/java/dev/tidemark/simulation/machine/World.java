@@ -58,6 +58,8 @@ public final class World {
     public int failingRequestsPercent;
     /** A pattern for writes to the bucket that fail, such as {@code put s/.*seg}. */
     public String refusedWrites = "";
+    /** The same for the names of objects that are read. */
+    public String refusedReads = "";
 
     /** Unless 0, the upload of a segment fails, and arrives so much later. */
     public long uploadsLateByMs;

@@ -1,0 +1,187 @@
+package dev.tidemark.collect;
+
+import dev.tidemark.event.id.Cursor;
+import dev.tidemark.event.id.StreamName;
+import dev.tidemark.runtime.Clock;
+import java.util.HashMap;
+import java.util.LinkedHashSet;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The sources that a collection must look at, in a rotating order. Each piece of work has a ticket, and the oldest open ticket tells up to
+ * which moment the collection is whole. Keepers call {@link #add}; all else comes from the collector's loop.
+ */
+final class Backlog {
+    /** Work that was asked for at one moment. */
+    private static final class Ticket {
+        final long number;
+        final long sinceNs;
+        int holders = 1;
+
+        Ticket(long number, long sinceNs) {
+            this.number = number;
+            this.sinceNs = sinceNs;
+        }
+    }
+
+    /** One source. It is done when it is copied up to the end that it had at the first read. */
+    static final class Work {
+        final StreamName name;
+        /** Null before that read. On the collector's loop. */
+        @Nullable
+        Cursor goal;
+
+        private Ticket ticket;
+        private boolean hasBegun;
+        /** For the events that have come since the work began. */
+        private @Nullable Ticket later;
+
+        private Work(StreamName name, Ticket ticket) {
+            this.name = name;
+            this.ticket = ticket;
+        }
+    }
+
+    private final int namesMax;
+    private final Clock clock;
+    private final Map<StreamName, Work> all = new HashMap<>();
+    private final Set<Work> waiting = new LinkedHashSet<>();
+    /** The oldest first. */
+    private final Set<Ticket> open = new LinkedHashSet<>();
+
+    private long tickets;
+    /** That of the walk under way, or of the last one while its sources are copied. */
+    private @Nullable Ticket walk;
+    /** That of a walk which hasn't begun. It stands for all sources that found no room here. */
+    private @Nullable Ticket nextWalk;
+
+    Backlog(int namesMax, Clock clock) {
+        this.namesMax = namesMax;
+        this.clock = clock;
+    }
+
+    private Ticket newTicket() {
+        Ticket ticket = new Ticket(++tickets, clock.monotonicNs());
+        open.add(ticket);
+        return ticket;
+    }
+
+    private void release(Ticket ticket) {
+        if (--ticket.holders == 0) {
+            open.remove(ticket);
+        }
+    }
+
+    synchronized void add(StreamName name) {
+        Work known = all.get(name);
+        if (known != null) {
+            known.later = known.hasBegun && known.later == null ? newTicket() : known.later;
+        } else if (all.size() < namesMax) {
+            enqueue(name, newTicket());
+        } else {
+            askForWalk();
+        }
+    }
+
+    private void enqueue(StreamName name, Ticket ticket) {
+        Work work = new Work(name, ticket);
+        all.put(name, work);
+        waiting.add(work);
+    }
+
+    // ---- walks
+
+    synchronized void askForWalk() {
+        nextWalk = nextWalk == null ? newTicket() : nextWalk;
+    }
+
+    /** True if a walk was asked for, and the last one has ended. */
+    synchronized boolean beginWalk() {
+        boolean begins = nextWalk != null && walked() == 0;
+        if (begins) {
+            walk = nextWalk;
+            nextWalk = null;
+        }
+        return begins;
+    }
+
+    synchronized void addWalked(StreamName name) {
+        Ticket ticket = Objects.requireNonNull(walk);
+        ticket.holders++;
+        Work known = all.get(name);
+        if (known == null) {
+            enqueue(name, ticket);
+        } else if (known.hasBegun) {
+            known.later = known.later == null ? ticket : older(known.later, ticket);
+        } else {
+            known.ticket = older(known.ticket, ticket);
+        }
+    }
+
+    private Ticket older(Ticket one, Ticket other) {
+        release(one.number < other.number ? other : one);
+        return one.number < other.number ? one : other;
+    }
+
+    synchronized void endWalk() {
+        release(Objects.requireNonNull(walk));
+    }
+
+    /** Number of the walk's sources that aren't done, and one more until its end. */
+    synchronized int walked() {
+        return walk == null ? 0 : walk.holders;
+    }
+
+    synchronized boolean isWalking() {
+        return nextWalk != null || (walk != null && !isDoneThrough(walk.number));
+    }
+
+    // ---- work
+
+    synchronized @Nullable Work take() {
+        return waiting.isEmpty() ? null : take(waiting.iterator().next().name);
+    }
+
+    /** Takes a source out of turn; null unless it waits. */
+    synchronized @Nullable Work take(StreamName name) {
+        Work work = all.get(name);
+        if (work == null || !waiting.remove(work)) {
+            return null;
+        }
+        work.hasBegun = true;
+        return work;
+    }
+
+    synchronized void giveBack(Work work, boolean isDone) {
+        if (!isDone) {
+            waiting.add(work);
+            return;
+        }
+        release(work.ticket);
+        all.remove(work.name);
+        if (work.later != null) {
+            enqueue(work.name, work.later);
+        }
+    }
+
+    synchronized int size() {
+        return all.size();
+    }
+
+    // ---- progress
+
+    synchronized long lastTicket() {
+        return tickets;
+    }
+
+    synchronized boolean isDoneThrough(long ticket) {
+        return open.isEmpty() || open.iterator().next().number > ticket;
+    }
+
+    synchronized long lagMs() {
+        return open.isEmpty() ? 0 : (clock.monotonicNs() - open.iterator().next().sinceNs) / 1_000_000;
+    }
+}

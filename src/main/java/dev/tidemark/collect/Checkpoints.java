@@ -1,0 +1,143 @@
+package dev.tidemark.collect;
+
+import dev.tidemark.event.chunk.Slice;
+import dev.tidemark.event.id.Generation;
+import dev.tidemark.event.id.Position;
+import dev.tidemark.event.id.Problem;
+import dev.tidemark.keeper.JournalDirectory;
+import dev.tidemark.keeper.KeeperStream;
+import dev.tidemark.stream.Appends;
+import io.vertx.core.Future;
+import io.vertx.core.Promise;
+import java.util.function.BooleanSupplier;
+import java.util.stream.IntStream;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** Stores and finds the checkpoints of one collection or member, and lets retention go on up to the newest. On the collector's loop. */
+final class Checkpoints {
+    private static final Logger LOG = LoggerFactory.getLogger(Checkpoints.class);
+    private static final long HOUR_NS = 3_600_000_000_000L;
+    private static final long RETRY_NS = 10_000_000_000L;
+    private static final long LOOK_MS = 1_000;
+    private static final int PARTS_AT_ONCE = 16;
+    /** A checkpoint is due early when new copies exceed both these bytes and so many checkpoints. */
+    private static final long BYTES_MIN = 16 << 20;
+
+    private static final long SIZES_MIN = 8;
+
+    private final KeeperStream collection;
+    private final CollectPorts ports;
+    private final Appends appends;
+    private long dueNs;
+    private long newBytes;
+    private boolean isStoring;
+
+    Checkpoints(KeeperStream collection, CollectPorts ports, Appends appends) {
+        this.collection = collection;
+        this.ports = ports;
+        this.appends = appends;
+        dueNs = ports.clock().monotonicNs();
+    }
+
+    /** The newest whole checkpoint; an empty one if there is none. */
+    Future<Checkpoint.Search> find() {
+        Generation generation = collection.id().generation();
+        KeeperStream journal = ports.streams().find(collection.name().checkpoints());
+        Checkpoint.Search search = new Checkpoint.Search(generation);
+        Future<Void> read = journal == null
+                ? Future.succeededFuture()
+                : ports.read(journal, Position.ZERO, true, page -> {
+                    for (int s = page.events().size() - 1; s >= 0; s--) {
+                        Slice slice = page.events().get(s);
+                        for (int i = slice.to() - 1; i >= slice.from(); i--) {
+                            search.take(slice.chunk().payload(i));
+                        }
+                    }
+                    return !search.isWhole;
+                });
+        return read.recover(failure ->
+                        failure instanceof Problem problem && !problem.kind().retryable()
+                                ? Future.succeededFuture()
+                                : Future.failedFuture(failure))
+                .map(ended -> search.isWhole ? search : new Checkpoint.Search(generation));
+    }
+
+    void copied(long bytes) {
+        newBytes += bytes;
+    }
+
+    /** @param isCurrent false once the positions don't count any more */
+    void storeIfDue(Positions positions, Position lastCopy, BooleanSupplier isCurrent) {
+        long nowNs = ports.clock().monotonicNs();
+        boolean isDue = nowNs - dueNs >= 0
+                || newBytes > Math.max(BYTES_MIN, SIZES_MIN * Checkpoint.ENTRY_BYTES * positions.size());
+        if (isStoring || !isDue || !lastCopy.isAfter(collection.prunableThrough())) {
+            return;
+        }
+        isStoring = true;
+        newBytes = 0;
+        Checkpoint next = new Checkpoint(collection.id().generation(), lastCopy, nowNs, positions.copy());
+        keep(collection, lastCopy, isCurrent)
+                .compose(kept -> new JournalDirectory(ports.streams())
+                        .open(collection.id(), collection.name().checkpoints()))
+                .compose(journal -> journal.open().compose(opened -> store(journal, next, isCurrent)))
+                .onComplete(stored -> {
+                    isStoring = false;
+                    dueNs = ports.clock().monotonicNs() + (stored.succeeded() ? HOUR_NS : RETRY_NS);
+                    if (stored.failed() && isCurrent.getAsBoolean()) {
+                        LOG.info(
+                                "the checkpoint of {} comes later: {}",
+                                collection.id(),
+                                stored.cause().getMessage());
+                    }
+                });
+    }
+
+    private Future<Void> store(KeeperStream journal, Checkpoint next, BooleanSupplier isCurrent) {
+        Position outdated = journal.newest();
+        return append(journal, next, 0)
+                .compose(last -> keep(journal, last, isCurrent))
+                .onSuccess(kept -> {
+                    journal.cutAt(outdated);
+                    collection.checkpointAt(next.through());
+                });
+    }
+
+    private Future<Position> append(KeeperStream journal, Checkpoint next, int first) {
+        int end = Math.min(next.parts(), first + PARTS_AT_ONCE);
+        return appends.append(
+                        journal,
+                        0,
+                        IntStream.range(first, end).mapToObj(next::part).toList(),
+                        null,
+                        null)
+                .compose(stored ->
+                        end == next.parts() ? Future.succeededFuture(stored.highest()) : append(journal, next, end));
+    }
+
+    /** Completes when archive and tier have an event. */
+    private Future<Void> keep(KeeperStream stream, Position through, BooleanSupplier isCurrent) {
+        Promise<Void> kept = Promise.promise();
+        ports.keepAll()
+                .apply(stream)
+                .onComplete(folded -> ports.loop().post(() -> {
+                    if (folded.failed() || folded.result().isBefore(through)) {
+                        kept.fail(folded.failed() ? folded.cause().getMessage() : "its last event isn't archived");
+                    } else {
+                        awaitTier(stream, through, isCurrent, kept);
+                    }
+                }));
+        return kept.future();
+    }
+
+    private void awaitTier(KeeperStream stream, Position through, BooleanSupplier isCurrent, Promise<Void> kept) {
+        if (!isCurrent.getAsBoolean() || stream.isDeleted()) {
+            kept.fail("the collector has ended");
+        } else if (ports.kept().apply(stream).isBefore(through)) {
+            ports.loop().schedule(LOOK_MS, () -> awaitTier(stream, through, isCurrent, kept));
+        } else {
+            kept.complete();
+        }
+    }
+}

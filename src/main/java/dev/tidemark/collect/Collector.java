@@ -1,0 +1,315 @@
+package dev.tidemark.collect;
+
+import dev.tidemark.event.NewEvent;
+import dev.tidemark.event.id.Position;
+import dev.tidemark.event.settings.Membership;
+import dev.tidemark.keeper.KeeperStream;
+import dev.tidemark.stream.Appends;
+import dev.tidemark.stream.Collected;
+import dev.tidemark.stream.StreamSnapshot;
+import io.vertx.core.AsyncResult;
+import io.vertx.core.Future;
+import io.vertx.core.Promise;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Copies a shard's sources into one collection, or into its member there. Backfill, recovery and normal work are the same loop: a source is due
+ * while its end lies above its position.
+ *
+ * <pre>
+ *   UNSURE ──> LOADING ──> READY ⇄ APPENDING
+ *     ^           │ failure          │ failure
+ *     '─────── BACKING_OFF <─────────'
+ * </pre>
+ *
+ * On one event loop, unless noted.
+ */
+final class Collector {
+    private static final long BEAT_MS = 1_000;
+    private static final long RETRY_MS = 250;
+    /** Least time between two small batches that nobody waits for, so that appends to sources keep most of the forces. */
+    private static final long GATHER_MS = 20;
+
+    private static final long UNFOLDED_BYTES_MAX = 64 << 20;
+    private static final long EXPIRY_DELAY_MS_MAX = 60_000;
+
+    private enum State {
+        UNSURE,
+        LOADING,
+        READY,
+        APPENDING,
+        BACKING_OFF
+    }
+
+    private record Barrier(long ticket, Promise<Boolean> passed) {}
+
+    final KeeperStream collection;
+    private final String prefix;
+    private final CollectPorts ports;
+    private final Appends appends;
+    private final Supplier<String> obstacle;
+    private final Backlog backlog;
+    private final Walk walk;
+    private final SourcePages pages;
+    private final Deletions deletions;
+    private final Checkpoints checkpoints;
+    /** The oldest first. */
+    private final Set<Barrier> barriers = new LinkedHashSet<>();
+
+    private State state = State.UNSURE;
+    /** Null until the load has ended. */
+    private @Nullable Copies copies;
+
+    private String failure = "";
+
+    // Any thread.
+    private final AtomicBoolean isStepDue = new AtomicBoolean();
+    private volatile String trouble = "";
+    private volatile boolean hasEnded;
+    private volatile boolean gathers;
+
+    /** @param obstacle gives the reason why this shard copies nothing now; else an empty text */
+    Collector(KeeperStream collection, CollectPorts ports, Appends appends, Supplier<String> obstacle) {
+        this.collection = collection;
+        this.ports = ports;
+        this.appends = appends;
+        this.obstacle = obstacle;
+        prefix = Objects.requireNonNull(collection.settings().collect());
+        backlog = new Backlog(ports.namesMax(), ports.clock());
+        backlog.askForWalk();
+        walk = new Walk(ports.streams(), prefix, backlog);
+        pages = new SourcePages(ports, backlog, this::takes, this::wake);
+        deletions = new Deletions(collection.name(), ports.loop(), this::wake);
+        checkpoints = new Checkpoints(collection, ports, appends);
+    }
+
+    // ---- any thread
+
+    /** No prefix matches a hidden stream, whose name begins with a control character. */
+    boolean takes(KeeperStream stream) {
+        return stream.name().value().startsWith(prefix) && !stream.settings().isCollection();
+    }
+
+    void advanced(KeeperStream source) {
+        backlog.add(source.name());
+        if (!gathers) {
+            wake();
+        }
+    }
+
+    void wake() {
+        if (!isStepDue.get() && isStepDue.compareAndSet(false, true)) {
+            ports.loop().postInTurn(this::step);
+        }
+    }
+
+    void end() {
+        hasEnded = true;
+        wake();
+    }
+
+    Collected progress(boolean isWhole) {
+        return new Collected(isWhole, backlog.lagMs(), backlog.isWalking(), trouble);
+    }
+
+    // ---- calls of readers and sources
+
+    Future<Collected> await(long waitMs) {
+        Barrier barrier = new Barrier(backlog.lastTicket(), Promise.promise());
+        boolean hasPassed = hasPassed(barrier);
+        if (hasPassed || hasEnded || backlog.lagMs() >= waitMs) {
+            return Future.succeededFuture(progress(hasPassed));
+        }
+        barriers.add(barrier);
+        Runnable cancel = ports.loop().schedule(waitMs, () -> barrier.passed.tryComplete(false));
+        wake();
+        return barrier.passed.future().map(isWhole -> {
+            cancel.run();
+            barriers.remove(barrier);
+            return progress(isWhole);
+        });
+    }
+
+    private boolean hasPassed(Barrier barrier) {
+        return copies != null && !hasEnded && backlog.isDoneThrough(barrier.ticket) && !deletions.owesNotice();
+    }
+
+    Future<Void> beforeDeletion(KeeperStream source) {
+        if (source.settings().acceptanceWindowMs() > 0) {
+            source.endWindow();
+        }
+        source.open().onComplete(opened -> wake());
+        backlog.add(source.name());
+        return deletions.await(source, () -> trouble);
+    }
+
+    long delayOfExpiryMs(KeeperStream source) {
+        return isCopied(source) ? 0 : Math.min(EXPIRY_DELAY_MS_MAX, 1 + backlog.lagMs() / 4);
+    }
+
+    private boolean isCopied(KeeperStream source) {
+        return collection.isDeleted()
+                || (copies != null && !copies.isOutdated() && source.snapshot().isOpen() && copies.hasAllOf(source));
+    }
+
+    void deleted(KeeperStream source) {
+        if (copies != null) {
+            if (!copies.hasAllOf(source)) {
+                deletions.missed(source);
+                wake();
+            }
+            copies.positions.remove(source.id().generation());
+        }
+    }
+
+    // ---- the loop
+
+    /** Looks again and again at the things that nobody reports: obstacles, and the time for a checkpoint. */
+    void beat() {
+        if (!hasEnded) {
+            ports.loop().schedule(trouble.isEmpty() && copies != null ? BEAT_MS : RETRY_MS, this::beat);
+            wake();
+        }
+    }
+
+    private void step() {
+        isStepDue.set(false);
+        if (hasEnded) {
+            pages.close();
+        } else {
+            String pause = work();
+            trouble = !pause.isEmpty() ? pause : !failure.isEmpty() ? failure : pages.trouble();
+            if (!pause.isEmpty() || (state != State.READY && state != State.APPENDING)) {
+                pages.drop();
+            }
+        }
+        deletions.waiting().stream().filter(this::isCopied).forEach(deletions::allow);
+        while (!barriers.isEmpty() && hasPassed(barriers.iterator().next())) {
+            barriers.iterator().next().passed.complete(true);
+        }
+    }
+
+    /** Gives the reason for a pause; else an empty text. */
+    private String work() {
+        Membership member = collection.membership();
+        String stop = member == null || member.isLive() ? obstacle.get() : "the collection is being created or deleted";
+        if (!stop.isEmpty()) {
+            return stop;
+        }
+        if (state == State.UNSURE
+                || (state == State.READY && Objects.requireNonNull(copies).isOutdated())) {
+            load();
+        }
+        Copies known = copies;
+        if (known == null || (state != State.READY && state != State.APPENDING)) {
+            return "";
+        }
+        String pause = shortage();
+        if (!pause.isEmpty()
+                || (gathers && barriers.isEmpty() && deletions.waiting().isEmpty())) {
+            return pause;
+        }
+        read(known);
+        if (state == State.READY) {
+            if (!backlog.isWalking()) {
+                known.walked();
+            }
+            if (known.isWalked()) {
+                checkpoints.storeIfDue(known.positions, known.lastCopy(), () -> !hasEnded && !known.isOutdated());
+            }
+            append(known);
+        }
+        return "";
+    }
+
+    private String shortage() {
+        StreamSnapshot snapshot = collection.snapshot();
+        return snapshot.isOpen() && snapshot.payloadBytesAfter(collection.published(0).folded) > UNFOLDED_BYTES_MAX
+                ? "the collection's newest copies aren't archived yet"
+                : ports.diskTrouble().get();
+    }
+
+    private void read(Copies known) {
+        for (KeeperStream source : deletions.waiting()) {
+            Optional.ofNullable(backlog.take(source.name())).ifPresent(work -> pages.read(work, known));
+        }
+        if (walk.hasRoom(pages.unreadable()) && walk.step()) {
+            wake();
+        }
+        pages.fill(known);
+    }
+
+    private void load() {
+        state = State.LOADING;
+        if (copies != null && !copies.isOutdated()) {
+            copies.catchUp().onComplete(this::ended);
+            return;
+        }
+        copies = null;
+        backlog.askForWalk();
+        checkpoints
+                .find()
+                .compose(checkpoint ->
+                        collection.open().map(opened -> new Copies(collection, ports, appends, checkpoint)))
+                .compose(found -> found.catchUp()
+                        .compose(read -> found.pruned().equals(Position.ZERO)
+                                ? Future.<Void>succeededFuture()
+                                : found.append(List.of(new CopyFormat(collection.id()).ofAllSources(found.pruned()))))
+                        .onSuccess(told -> copies = found))
+                .onComplete(this::ended);
+    }
+
+    private void append(Copies known) {
+        boolean isSmall = !pages.isFull() && !backlog.isWalking();
+        List<SourcePages.Page> batch = pages.takeBatch(known);
+        List<KeeperStream> late = deletions.late();
+        List<NewEvent> events = SourcePages.interleaved(batch);
+        for (KeeperStream source : late) {
+            Position copied = batch.stream()
+                    .filter(page -> page.source().equals(source))
+                    .map(SourcePages.Page::through)
+                    .findAny()
+                    .orElseGet(() -> known.of(source));
+            events.add(new CopyFormat(source.id()).ofDeletion(copied, source.newestKnown()));
+        }
+        if (events.isEmpty()) {
+            return;
+        }
+        state = State.APPENDING;
+        if (isSmall && !gathers && batch.stream().allMatch(SourcePages.Page::isLast)) {
+            gathers = true;
+            ports.loop().schedule(GATHER_MS, () -> {
+                gathers = false;
+                wake();
+            });
+        }
+        Future.succeededFuture(events).compose(known::append).onComplete(stored -> {
+            batch.forEach(page -> pages.ended(page, stored.succeeded() ? known : null));
+            if (stored.succeeded()) {
+                late.forEach(deletions::noticed);
+                checkpoints.copied(
+                        batch.stream().mapToLong(SourcePages.Page::bytes).sum());
+            }
+            ended(stored);
+        });
+    }
+
+    private void ended(AsyncResult<?> step) {
+        failure = step.succeeded() ? "" : String.valueOf(step.cause().getMessage());
+        state = step.succeeded() ? State.READY : State.BACKING_OFF;
+        if (step.failed()) {
+            ports.loop().schedule(RETRY_MS, () -> {
+                state = State.UNSURE;
+                wake();
+            });
+        }
+        wake();
+    }
+}

@@ -1,0 +1,129 @@
+package dev.tidemark.collect;
+
+import dev.tidemark.event.ExpectedEnd;
+import dev.tidemark.event.NewEvent;
+import dev.tidemark.event.chunk.Chunk;
+import dev.tidemark.event.chunk.Slice;
+import dev.tidemark.event.id.Cursor;
+import dev.tidemark.event.id.Gap;
+import dev.tidemark.event.id.Generation;
+import dev.tidemark.event.id.Position;
+import dev.tidemark.keeper.KeeperStream;
+import dev.tidemark.read.ReadPage;
+import dev.tidemark.stream.Appends;
+import dev.tidemark.stream.StartLoss;
+import io.vertx.core.Future;
+import java.util.List;
+import java.util.Objects;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The events of a collection or member, and the positions that they prove. Each append names the end that this class knows. So a batch whose
+ * fate is unknown is either found by {@link #catchUp}, or makes the next one fail. On the collector's loop.
+ */
+final class Copies {
+    private final KeeperStream collection;
+    private final CollectPorts ports;
+    private final Appends appends;
+    private final @Nullable StartLoss loss;
+
+    final Positions positions = new Positions();
+    /** The positions that a load has found, also those of deleted sources. The first walk takes the others over; null after that. */
+    private @Nullable Positions loaded;
+
+    /** The end of the collection, which may be that of a loss. */
+    private Position end;
+
+    private Position lastCopy;
+    /** The end of the copies that were pruned although no checkpoint covers them, as after a restore. */
+    private Position pruned = Position.ZERO;
+
+    /** @param collection is open */
+    Copies(KeeperStream collection, CollectPorts ports, Appends appends, Checkpoint.Search checkpoint) {
+        this.collection = collection;
+        this.ports = ports;
+        this.appends = appends;
+        loss = collection.lossAtStart();
+        loaded = checkpoint.positions;
+        end = checkpoint.through;
+        lastCopy = end;
+    }
+
+    /** True if the collection has lost events since the load, so that the positions may be too high. */
+    boolean isOutdated() {
+        return !Objects.equals(loss, collection.lossAtStart());
+    }
+
+    Position lastCopy() {
+        return lastCopy;
+    }
+
+    Position pruned() {
+        return pruned;
+    }
+
+    /** Raises the positions by the copies after the known end. */
+    Future<Void> catchUp() {
+        return collection.open().compose(opened -> {
+            Position newest = collection.newest();
+            return ports.read(collection, lastCopy, false, this::replay).onSuccess(read -> end = newest);
+        });
+    }
+
+    private boolean replay(ReadPage page) {
+        for (Gap gap : page.gaps()) {
+            pruned = gap.reason() == Gap.Reason.EXPIRED ? Position.max(pruned, gap.to()) : pruned;
+        }
+        for (Slice slice : page.events()) {
+            Chunk chunk = slice.chunk();
+            for (int i = slice.from(); i < slice.to(); i++) {
+                Cursor cursor = CopyFormat.cursorOf(chunk.slab(), chunk.payloadStart(i), chunk.payloadLength(i));
+                if (cursor != null) {
+                    (loaded == null ? positions : loaded).raise(cursor.generation(), cursor.position());
+                }
+                lastCopy = chunk.position(i);
+            }
+        }
+        return true;
+    }
+
+    /** The position after which a source is to be copied. */
+    Position of(KeeperStream source) {
+        Generation generation = source.id().generation();
+        if (loaded != null) {
+            positions.raise(generation, loaded.of(generation));
+            if (positions.of(generation).equals(Position.ZERO) && source.createdMs() <= pruned.ms()) {
+                positions.raise(generation, Position.min(pruned, source.newestKnown()));
+            }
+        }
+        return positions.of(generation);
+    }
+
+    /** True if a source has no known event without a copy. */
+    boolean hasAllOf(KeeperStream source) {
+        return !CopyFormat.asInCursor(source.id().generation(), source.newestKnown())
+                .isAfter(of(source));
+    }
+
+    /** Drops the positions of streams that are gone, once all others were asked for. */
+    void walked() {
+        if (loaded != null && ports.hasUnreadable()) {
+            positions.raise(loaded.copy());
+        }
+        loaded = null;
+    }
+
+    boolean isWalked() {
+        return loaded == null;
+    }
+
+    /** After a failure, {@link #catchUp} comes next. */
+    Future<Void> append(List<NewEvent> events) {
+        return appends.append(collection, 0, events, null, new ExpectedEnd(null, end))
+                .map(stored -> {
+                    end = stored.highest();
+                    lastCopy = end;
+                    return null;
+                });
+    }
+}

@@ -1,0 +1,159 @@
+package dev.tidemark.collect;
+
+import dev.tidemark.event.Event;
+import dev.tidemark.event.EventJson;
+import dev.tidemark.event.Limits;
+import dev.tidemark.event.NewEvent;
+import dev.tidemark.event.ReservedType;
+import dev.tidemark.event.chunk.Chunk;
+import dev.tidemark.event.chunk.Slice;
+import dev.tidemark.event.id.Cursor;
+import dev.tidemark.event.id.EventId;
+import dev.tidemark.event.id.Gap;
+import dev.tidemark.event.id.Generation;
+import dev.tidemark.event.id.Position;
+import dev.tidemark.event.id.StreamId;
+import dev.tidemark.event.json.JsonScanner;
+import dev.tidemark.read.ReadPage;
+import java.nio.charset.StandardCharsets;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Objects;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The events of a collection. Their cursors prove how far each source is copied.
+ *
+ * <pre>
+ * copy     {"stream":"orders/17","generation":"…","id":"…","cursor":"…","at":…,"data":…}     or "omitted":true
+ * notice   {"stream":"orders/17","generation":"…","cursor":"…","gap":{"from":"…","to":"…","reason":"lost"}}
+ * </pre>
+ *
+ * The notice of a deletion has no cursor. A notice about all sources has only its gap.
+ */
+final class CopyFormat {
+    private static final String STREAM = "{\"stream\":";
+    private static final String CURSOR = "\"cursor\":\"";
+    private static final byte[] OMITTED = ",\"omitted\":true}".getBytes(StandardCharsets.US_ASCII);
+    /** Most bytes from the end of the name to the end of the cursor. */
+    private static final int HEAD_BYTES_MAX = 128;
+
+    private final StreamId source;
+    private final byte[] head;
+
+    CopyFormat(StreamId source) {
+        this.source = source;
+        // A name has no control characters.
+        String name = source.name().value().replace("\\", "\\\\").replace("\"", "\\\"");
+        head = (STREAM + '"' + name + "\",\"generation\":\"" + source.generation() + "\",")
+                .getBytes(StandardCharsets.UTF_8);
+    }
+
+    /** The copies and notices for a page that was read after a position, in order. */
+    List<NewEvent> of(ReadPage page, Position after, int eventBytesMax) {
+        List<NewEvent> all = new ArrayList<>();
+        List<Gap> gaps =
+                page.gaps().stream().sorted(Comparator.comparing(Gap::from)).toList();
+        int told = 0;
+        Position at = after;
+        for (Slice slice : page.events()) {
+            for (int i = slice.from(); i < slice.to(); i++) {
+                Position id = slice.chunk().position(i);
+                for (; told < gaps.size() && gaps.get(told).from().isBefore(id); told++) {
+                    Gap gap = gaps.get(told);
+                    at = gap.to().isBefore(id) ? Position.max(at, gap.to()) : at;
+                    all.add(notice(gap, at));
+                }
+                all.add(copy(slice.chunk(), i, eventBytesMax));
+                at = id;
+            }
+        }
+        // The next page tells a gap again, unless this one has entered it.
+        Position end = page.cursor().position();
+        for (Gap gap : gaps.subList(told, gaps.size())) {
+            if (gap.from().isBefore(end) && end.isAfter(after)) {
+                at = Position.max(at, Position.min(gap.to(), end));
+                all.add(notice(gap, at));
+            }
+        }
+        return all;
+    }
+
+    private NewEvent copy(Chunk chunk, int i, int eventBytesMax) {
+        if (head.length + chunk.jsonLength(i) - 1 <= eventBytesMax) {
+            byte[] copy = afterHead(chunk.slab(), chunk.jsonStart(i), chunk.jsonLength(i));
+            boolean mayBeTooDeep = chunk.payloadLength(i) >= 2 * Limits.JSON_DEPTH_MAX;
+            if (!mayBeTooDeep || new JsonScanner(copy).isOneValue(0, copy.length)) {
+                return NewEvent.json(copy);
+            }
+        }
+        byte[] bare = new byte[EventJson.bytesMax(chunk.type(i), OMITTED, 0, 0) + HEAD_BYTES_MAX];
+        int end = EventJson.writeHead(
+                source.generation(), chunk.ms(i), chunk.seq(i), chunk.time(i), chunk.late(i), chunk.type(i), bare, 0);
+        System.arraycopy(OMITTED, 0, bare, end, OMITTED.length);
+        return NewEvent.json(afterHead(bare, 0, end + OMITTED.length));
+    }
+
+    /** The fields of an object, after those that name the source. */
+    private byte[] afterHead(byte[] object, int from, int length) {
+        byte[] all = Arrays.copyOf(head, head.length + length - 1);
+        System.arraycopy(object, from + 1, all, head.length, length - 1);
+        return all;
+    }
+
+    private NewEvent notice(Gap gap, Position reached) {
+        return notice(
+                new String(head, StandardCharsets.UTF_8) + CURSOR + new Cursor(source.generation(), reached) + "\",",
+                gap.from(),
+                gap.to(),
+                gap.reason().text());
+    }
+
+    /** @param last the source's end; no later than {@code copied} if that isn't known */
+    NewEvent ofDeletion(Position copied, Position last) {
+        return notice(
+                new String(head, StandardCharsets.UTF_8),
+                copied,
+                last.isAfter(copied) ? last : Position.ZERO,
+                "deleted");
+    }
+
+    /** Stands for the events of all sources up to the time of a position. Their copies were pruned, if there were any. */
+    NewEvent ofAllSources(Position through) {
+        return notice("{", Position.ZERO, through, Gap.Reason.EXPIRED.text());
+    }
+
+    private NewEvent notice(String start, Position from, Position to, String reason) {
+        String json =
+                start + "\"gap\":{\"from\":" + id(from) + ",\"to\":" + id(to) + ",\"reason\":\"" + reason + "\"}}";
+        return new NewEvent(json.getBytes(StandardCharsets.UTF_8), ReservedType.NOTICE, Event.NO_TIME, null);
+    }
+
+    private String id(Position position) {
+        Position named = asInCursor(source.generation(), position);
+        return named.equals(Position.ZERO) ? "null" : '"' + source.generation().idText(named) + '"';
+    }
+
+    /** The nearest position at or below this one that a cursor can name. The end of a loss may lie between two ids. */
+    static Position asInCursor(Generation generation, Position position) {
+        return generation.isAdopted() || EventId.fits(position)
+                ? position
+                : Objects.requireNonNull(Cursor.parseOrNull(new Cursor(generation, position).toString()))
+                        .position();
+    }
+
+    /** The source's cursor in a payload; null if there is none. */
+    static @Nullable Cursor cursorOf(byte[] bytes, int from, int length) {
+        if (length <= STREAM.length()
+                || !new String(bytes, from, STREAM.length(), StandardCharsets.ISO_8859_1).equals(STREAM)) {
+            return null;
+        }
+        int rest = new JsonScanner(bytes).string(from + STREAM.length(), from + length);
+        String fields =
+                new String(bytes, rest, Math.min(HEAD_BYTES_MAX, from + length - rest), StandardCharsets.ISO_8859_1);
+        int at = fields.indexOf(CURSOR) + CURSOR.length();
+        return at < CURSOR.length() ? null : Cursor.parseOrNull(fields.substring(at, fields.indexOf('"', at)));
+    }
+}

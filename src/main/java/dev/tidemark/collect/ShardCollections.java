@@ -1,0 +1,200 @@
+package dev.tidemark.collect;
+
+import dev.tidemark.event.id.Problem;
+import dev.tidemark.keeper.Copying;
+import dev.tidemark.keeper.KeeperStream;
+import dev.tidemark.runtime.CallerContext;
+import dev.tidemark.stream.Appends;
+import dev.tidemark.stream.Collected;
+import io.vertx.core.Future;
+import io.vertx.core.Promise;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.function.Supplier;
+import java.util.function.UnaryOperator;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** The collections of a shard. Runs a {@link Collector} for each, all on one event loop. Any thread. */
+public final class ShardCollections implements Copying {
+    private static final Logger LOG = LoggerFactory.getLogger(ShardCollections.class);
+    private static final long WARNING_MS = 60_000;
+    private static final long RETRY_MS = 5_000;
+
+    private final CollectPorts ports;
+    private final int shards;
+    private final CallerContext callers;
+    private final List<Collector> collectors = new CopyOnWriteArrayList<>();
+
+    private volatile Appends appends;
+    private volatile String obstacle = "the server is starting";
+    private volatile boolean isStopped;
+
+    /** @param shards number of the cluster's shards; 1 for a single server */
+    public ShardCollections(CollectPorts ports, Appends keepers, int shards, CallerContext callers) {
+        this.ports = ports;
+        this.shards = shards;
+        this.callers = callers;
+        appends = (stream, stripe, events, request, end, order) -> isStopped
+                ? Future.failedFuture(Problem.unavailable(Problem.Stored.NO, obstacle))
+                : keepers.append(stream, stripe, events, request, end, order);
+        ports.streams().watch(this::changed);
+        ports.streams().view().stream()
+                .filter(stream -> stream.settings().isCollection())
+                .forEach(this::collectionChanged);
+    }
+
+    /** Comes before {@link #begin} in a cluster, where the members of a collection keep in step. */
+    public void appendThrough(UnaryOperator<Appends> members) {
+        appends = members.apply(appends);
+    }
+
+    /** @param isInterim true if the owner has no archives, and so can't know the positions */
+    public void begin(boolean isInterim) {
+        obstacle = isInterim ? "the shard's new owner is still fetching the archives" : "";
+        collectors.forEach(Collector::wake);
+        if (!isInterim) {
+            ports.streams().view().stream()
+                    .filter(stream -> stream.settings().isCollection() && !fits(stream))
+                    .forEach(stream -> ports.loop().post(() -> endCollecting(stream)));
+        }
+    }
+
+    /** No append follows. */
+    public void stop() {
+        obstacle = "the server is stopping";
+        isStopped = true;
+        collectors.forEach(Collector::end);
+    }
+
+    /** Positions count for one shard's sources, so a collection can't go on with another number of shards. */
+    private boolean fits(KeeperStream collection) {
+        return collection.settings().spread() == shards;
+    }
+
+    private void endCollecting(KeeperStream stream) {
+        if (!isStopped && !stream.isDeleted()) {
+            ports.streams()
+                    .endCollecting(stream)
+                    .onComplete(
+                            ended -> LOG.warn(
+                                    "stream '{}' is no collection any more, because the number of shards has changed",
+                                    stream.name()),
+                            failure -> ports.loop().schedule(RETRY_MS, () -> endCollecting(stream)));
+        }
+    }
+
+    private void changed(KeeperStream stream) {
+        if (stream.settings().isCollection()) {
+            collectionChanged(stream);
+        } else if (!stream.isDeleted()) {
+            // The past of an adopted stream appears under a new name, and a lost member with a gap.
+            if (!stream.createdHere()) {
+                advanced(stream);
+            }
+        } else if (!stream.isRenewed()) {
+            of(stream).forEach(collector -> ports.loop().post(() -> collector.deleted(stream)));
+        }
+    }
+
+    private synchronized void collectionChanged(KeeperStream collection) {
+        Collector known = find(collection);
+        if (known != null && collection.isDeleted()) {
+            collectors.remove(known);
+            known.end();
+        } else if (known == null && !collection.isDeleted() && !isStopped && fits(collection)) {
+            Collector fresh = new Collector(
+                    collection,
+                    ports,
+                    (stream, stripe, events, request, end, order) ->
+                            appends.append(stream, stripe, events, request, end, order),
+                    () -> obstacle);
+            ports.streams().copyWith(this);
+            collectors.add(fresh);
+            ports.loop().post(fresh::beat);
+        }
+    }
+
+    private @Nullable Collector find(KeeperStream collection) {
+        return collectors.stream()
+                .filter(one -> one.collection.equals(collection))
+                .findAny()
+                .orElse(null);
+    }
+
+    private List<Collector> of(KeeperStream source) {
+        return collectors.stream().filter(one -> one.takes(source)).toList();
+    }
+
+    private <T> Future<T> onLoop(Supplier<Future<T>> call) {
+        Promise<T> result = callers.promise();
+        ports.loop()
+                .post(() ->
+                        Future.succeededFuture().compose(there -> call.get()).onComplete(result));
+        return result.future();
+    }
+
+    @Override
+    public void advanced(KeeperStream stream) {
+        for (Collector collector : collectors) {
+            if (collector.takes(stream)) {
+                collector.advanced(stream);
+            }
+        }
+    }
+
+    @Override
+    public boolean isSource(KeeperStream stream) {
+        return !of(stream).isEmpty();
+    }
+
+    @Override
+    public Future<Long> delayOfExpiryMs(KeeperStream source) {
+        return onLoop(() -> Future.succeededFuture(of(source).stream()
+                .mapToLong(one -> one.delayOfExpiryMs(source))
+                .max()
+                .orElse(0)));
+    }
+
+    @Override
+    public Future<Void> beforeDeletion(KeeperStream source) {
+        return onLoop(() -> Future.join(of(source).stream()
+                        .map(one -> one.beforeDeletion(source))
+                        .toList())
+                .mapEmpty());
+    }
+
+    @Override
+    public Future<Collected> collected(KeeperStream collection, long waitMs) {
+        Collector collector = find(collection);
+        return collector == null
+                ? Future.succeededFuture(Collected.unknown(obstacle))
+                : onLoop(() -> collector.await(waitMs));
+    }
+
+    /** Age of the oldest waiting work. */
+    public long lagMs() {
+        return collectors.stream()
+                .mapToLong(one -> one.progress(false).lagMs())
+                .max()
+                .orElse(0);
+    }
+
+    /** A sentence for each collection that lags. */
+    public List<String> warnings() {
+        List<String> warnings = new ArrayList<>();
+        for (Collector collector : collectors) {
+            Collected now = collector.progress(false);
+            if (now.lagMs() > WARNING_MS) {
+                String cause = now.isWalking()
+                        ? "it is still going through its sources"
+                        : "events come faster than they are copied";
+                warnings.add("collection '" + collector.collection.name() + "' is " + now.lagMs() / 1_000
+                        + " s behind: " + (now.trouble().isEmpty() ? cause : now.trouble()));
+            }
+        }
+        return warnings;
+    }
+}

@@ -1,0 +1,25 @@
+package dev.tidemark.event;
+
+/**
+ * The stored types of the events that only the server writes. Each is a JSON type with a parameter, and the JSON types of users are stored
+ * without any. Users see the type without its parameter.
+ */
+public final class ReservedType {
+    /** Stands in a collection for missing events of a source. */
+    public static final String NOTICE = "application/vnd.tidemark.notice+json;notice";
+
+    private ReservedType() {}
+
+    public static boolean is(String type) {
+        return Finish.is(type) || isNotice(type);
+    }
+
+    public static boolean isNotice(String type) {
+        return type.length() == NOTICE.length() && type.equals(NOTICE);
+    }
+
+    /** A stored type as users see it. */
+    public static String shown(String type) {
+        return is(type) ? ContentType.base(type) : type;
+    }
+}
