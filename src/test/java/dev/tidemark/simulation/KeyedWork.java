@@ -21,7 +21,7 @@ import java.util.function.Function;
 /** One client of a group with {@code order_key}. It makes one call at a time, and checks each delivery against the list of pending events. */
 final class KeyedWork {
     private static final int CALLS = 8;
-    private static final PendingQuery ALL = new PendingQuery(false, Position.ZERO, Position.MAX, null, 0, 2_000, true);
+    static final PendingQuery ALL = new PendingQuery(false, Position.ZERO, Position.MAX, null, 0, 2_000, true);
 
     /** Time that a delivery's {@code ack_wait} must have left, so that the event is still held after a quick call. */
     private static final long QUICK_MS = 300;
@@ -132,8 +132,7 @@ final class KeyedWork {
                     .filter(event -> event.state() == State.HELD && event.dueInMs() > QUICK_MS)
                     .map(PendingPage.Event::id)
                     .forEach(id -> world.check(
-                            (states.containsKey(id) ? states.get(id) == State.HELD : stream.mayLack(id))
-                                    && !ids.contains(id),
+                            states.get(id) == State.HELD && !ids.contains(id),
                             "%s passes the held event %s",
                             group.id,
                             id));

@@ -12,6 +12,8 @@ import dev.tidemark.event.id.Gap;
 import dev.tidemark.event.id.Position;
 import dev.tidemark.event.id.Problem;
 import dev.tidemark.group.GroupId;
+import dev.tidemark.group.Groups;
+import dev.tidemark.group.Start;
 import dev.tidemark.read.View;
 import dev.tidemark.tier.FormatMark;
 import io.vertx.core.Future;
@@ -48,6 +50,26 @@ class NodeFaultsTest {
             scene.settle();
             scene.appendToEach(stream, 1);
             scene.checkWhole(stream);
+        });
+    }
+
+    @Test
+    void anOustedOwnerShowsNoGroup() throws Exception {
+        NodeScene.play(scene -> {
+            scene.await(scene.writers().create(PLAIN));
+            Owner old = scene.owner(PLAIN, 0);
+            Groups groups = old.backend()
+                    .spreading()
+                    .served()
+                    .get(scene.site().shardOf(PLAIN.stream, 0))
+                    .groups();
+            GroupId group = new GroupId(PLAIN.stream, "g");
+            scene.await(old.begin(() -> groups.put(group, Start.EARLIEST, Map.of(), Groups.Existing.KEEP)));
+            old.machine.cutsFromTable++;
+            scene.site().trouble(0);
+            scene.runUntil("another node has the shard", () -> scene.owner(PLAIN, 0) != old);
+            Future<?> listed = old.begin(() -> groups.pending(group, KeyedWork.ALL));
+            assertTrue(scene.end(listed).failed(), listed::toString);
         });
     }
 

@@ -173,6 +173,14 @@ public final class ShardGroups implements Groups {
         return result.future();
     }
 
+    /** A call that stores nothing isn't stopped by the fence, and would show the state from before a take-over. */
+    private <T> Future<T> ofOwner(Future<T> view) {
+        return view.compose(shown -> {
+            Problem doubt = store.doubtOfOwner();
+            return doubt == null ? view : Future.failedFuture(doubt);
+        });
+    }
+
     private Throwable certain(Throwable failure) {
         return Problem.isNotFound(failure) ? Objects.requireNonNullElse(store.doubtOfOwner(), failure) : failure;
     }
@@ -258,7 +266,7 @@ public final class ShardGroups implements Groups {
 
     @Override
     public Future<List<GroupInfo>> list(StreamName stream) {
-        return onLoop(stream, source -> all(source, StreamGroups::list));
+        return ofOwner(onLoop(stream, source -> all(source, StreamGroups::list)));
     }
 
     /** The same list for an overview of many streams. It doesn't wake the stream. */
@@ -317,7 +325,7 @@ public final class ShardGroups implements Groups {
 
     @Override
     public Future<GroupInfo> show(GroupId group) {
-        return call(group, groups -> groups.show(group));
+        return ofOwner(call(group, groups -> groups.show(group)));
     }
 
     @Override
@@ -357,7 +365,7 @@ public final class ShardGroups implements Groups {
 
     @Override
     public Future<PendingPage> pending(GroupId group, PendingQuery query) {
-        return call(group, groups -> groups.pending(group, query));
+        return ofOwner(call(group, groups -> groups.pending(group, query)));
     }
 
     @Override
