@@ -219,7 +219,7 @@ export interface Envelope {
   time?: Date | string | number | null;
 }
 
-export type AppendManyOptions = ServerOptions & Pick<AppendOptions, 'deadlineMs' | 'finishAfterIdle' | 'expireAfter' | 'maxQueuedBytes'>;
+export type AppendManyOptions = ServerOptions & Pick<AppendOptions, 'deadlineMs' | 'finishAfterIdle' | 'expireAfter' | 'maxQueuedBytes' | 'timeoutMs'>;
 
 export interface AppendedTo extends Appended {
   stream: string;
@@ -237,6 +237,40 @@ export interface Subscription {
   /** The place to resume from, as `after`. Undefined until the first connection. */
   readonly cursor: string | undefined;
   close(): void;
+}
+
+/** Subscriptions that share a connection. */
+export interface Followers {
+  /** Follows one more stream, as {@link follow} does. `awaitHandler` is true by default, and a slow handler holds up only its stream. */
+  add<T = any>(stream: string, onEvent: (event: TidemarkEvent<T>) => unknown, options?: Omit<FollowOptions, 'url' | 'token' | 'transport'>): Subscription;
+  remove(stream: string): void;
+  /** Goes on with this token, or calls the token's function again. Await it before `add`. Streams that the token doesn't cover end with 404. */
+  renewToken(token?: Token): Promise<void>;
+  close(): void;
+}
+
+/** Either `prefix`, or any of the others. */
+export interface TailsOf {
+  prefix?: string;
+  streams?: Iterable<string>;
+  /** By stream: the cursor after which events count as `unread`. */
+  cursors?: Record<string, string> | Map<string, string>;
+}
+
+export type TailsOptions = PagingOptions & Pick<ReadOptions, 'view'>;
+
+export interface StreamTail<T = any> {
+  stream: string;
+  /** Oldest first. */
+  events: TidemarkEvent<T>[];
+  complete: boolean;
+  /** The stream's end, for `after`. */
+  cursor?: string;
+  finished?: true;
+  /** The number of events after the given cursor, counted up to 1,000. */
+  unread?: number;
+  /** The reason why the entry has no events and no cursor. */
+  problem?: Problem;
 }
 
 /** An event from a consumer group. */
@@ -397,6 +431,12 @@ export function finish(stream: string, reason?: string | null, options?: AppendO
 
 /** Gets the newest events, oldest first. */
 export function tail<T = any>(stream: string, n?: number, options?: TailOptions): Promise<Tail<T>>;
+
+/** Gets the newest `n` events of many streams, by name. A stream's failure is in its entry. Throws if a part of a prefix stays unreachable. */
+export function tails<T = any>(which: TailsOf & TailsOptions, n?: number, options?: TailsOptions): AsyncGenerator<StreamTail<T>, void, undefined>;
+
+/** Follows a changing set of streams, 1,000 on each connection. The options are the defaults of `add`. */
+export function followMany(options?: FollowOptions): Followers;
 
 /** Reads a range page by page, as fast as the caller iterates. The stream's finish is left out. */
 export function read<T = any>(stream: string, options?: RangeOptions): AsyncGenerator<TidemarkEvent<T>, void, undefined>;

@@ -13,15 +13,18 @@ from ._errors import (
     TidemarkError,
     Unavailable,
 )
-from ._values import Appended, Event, Gap, Stream, Tail
+from ._followers import AsyncFollowers, Followers
+from ._values import Appended, Event, Gap, Stream, StreamTail, Tail
 
 __all__ = [
     "AccessDenied",
     "Appended",
     "AsyncClient",
+    "AsyncFollowers",
     "Client",
     "ConditionFailed",
     "Event",
+    "Followers",
     "Gap",
     "GapError",
     "NotFound",
@@ -29,6 +32,7 @@ __all__ = [
     "Stream",
     "StreamFinished",
     "StreamReplaced",
+    "StreamTail",
     "Tail",
     "TidemarkError",
     "Unavailable",

@@ -10,11 +10,13 @@ from typing import TYPE_CHECKING, Any, TypeVar
 from . import _reader
 from ._append import Append, AppendOptions, WriteOptions
 from ._endpoint import Endpoint, Token
+from ._followers import AsyncFollowers
 from ._iterators import Resumable
 from ._loops import Loops
 from ._many import Events, ManyOptions, Parts
 from ._reader import FollowOptions, OnFinish, OnGap, ReadOptions, deliver
-from ._values import Appended, Event, Stream, Tail
+from ._tails import Tails, TailsOptions
+from ._values import Appended, Event, Stream, StreamTail, Tail
 from ._wire import check_options
 from ._worker import ConsumeOptions
 
@@ -92,6 +94,14 @@ class AsyncClient:
             lambda connection: _reader.follow(connection, stream, **options),
             lambda batch: deliver(batch, on_gap, on_finish, options.get("stop")),
         )
+
+    def tails(self, n: int = 10, **options: Unpack[TailsOptions]) -> AsyncGenerator[StreamTail, None]:
+        """Yields the newest events of many streams, sorted by name. A stream's failure is in its `error`."""
+        return Resumable(self._loops, Tails(n, options).pages, lambda page: page)
+
+    def follow_many(self) -> AsyncFollowers:
+        """Follows up to 1,000 streams on one connection. Name them with `add`."""
+        return AsyncFollowers(self._loops)
 
     async def consume(
         self, stream: str, group: str, handler: Callable[[Event], object], **options: Unpack[ConsumeOptions]

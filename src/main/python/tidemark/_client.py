@@ -12,12 +12,14 @@ from typing import TYPE_CHECKING, Any
 from . import _reader
 from ._append import Append, AppendOptions, WriteOptions
 from ._endpoint import Endpoint, Token
+from ._followers import Followers
 from ._many import Events, ManyOptions, Parts
 from ._process import ProcessSession
 from ._reader import Batch, FollowOptions, OnFinish, OnGap, ReadOptions, deliver
 from ._runtime import Stop
+from ._tails import Tails, TailsOptions
 from ._threads import iterate, run
-from ._values import Appended, Event, Stream, Tail
+from ._values import Appended, Event, Stream, StreamTail, Tail
 from ._worker import ConsumeOptions
 from ._writer import WAITING_BYTES_MAX
 
@@ -102,6 +104,14 @@ class Client:
         """Yields events as they come, until the stream is finished. Without `on_gap`, a gap raises GapError."""
         batches = _reader.follow(self._session.connection, stream, **options)
         return _events(batches, on_gap, on_finish, options.get("stop"))
+
+    def tails(self, n: int = 10, **options: Unpack[TailsOptions]) -> Generator[StreamTail, None, None]:
+        """Yields the newest events of many streams, sorted by name. A stream's failure is in its `error`."""
+        return (tail for page in iterate(Tails(n, options).pages(self._session.connection)) for tail in page)
+
+    def follow_many(self) -> Followers:
+        """Follows up to 1,000 streams on one connection. Name them with `add`."""
+        return Followers(self._session.connection)
 
     def consume(
         self, stream: str, group: str, handler: Callable[[Event], object], **options: Unpack[ConsumeOptions]

@@ -9,6 +9,7 @@ from contextvars import ContextVar
 from functools import partial
 from typing import TypeVar
 
+from ._cookies import Cookies
 from ._endpoint import Endpoint, checked_token
 from ._errors import TidemarkError, Unavailable, closed_error, error_of
 from ._runtime import POLL_S, SILENCE_S, Broken, Overdue, Request, Response, Runtime, Stopped, Watch
@@ -74,6 +75,7 @@ class Connection:
         # Only `call` takes a slot, so that appends, subscriptions and workers can't starve it.
         self._slots = runtime.slots(REQUESTS_MAX)
         self._renewal = runtime.slots(1)
+        self._cookies = Cookies(endpoint)
         self._warned_s = -math.inf
         self.at_loops_end: object = None
         """Under asyncio, the hook that closes the sockets. It must live as long as this pool."""
@@ -83,6 +85,7 @@ class Connection:
         self.check_open()
         other = Connection(self.endpoint, self.runtime)
         other._renewal = self._renewal
+        other._cookies = self._cookies
         return other
 
     async def close(self) -> None:
@@ -163,7 +166,10 @@ class Connection:
         if token:
             request.headers["Authorization"] = f"Bearer {token}"
         request.headers |= self.endpoint.headers
-        return await self.io(self.transport.open(request))
+        self._cookies.show(request)
+        response = await self.io(self.transport.open(request))
+        self._cookies.keep(request, response)
+        return response
 
     async def _token_after(self, refused: str | None, watch: Watch) -> str | None:
         """Renews the token, unless another request has done so meanwhile."""
@@ -206,10 +212,16 @@ class Connection:
 class Messages:
     """A streamed response. Receiving beyond its end raises."""
 
-    def __init__(self, connection: Connection, path: str, accept: str, params: Json, watch: Watch) -> None:
+    def __init__(
+        self, connection: Connection, path: str, accept: str, params: Json, watch: Watch, streams: Json | None = None
+    ) -> None:
         self._connection = connection
         self._accept = accept
         self._request = Request("GET", target_of(path, params), {"Accept": accept}, None, watch)
+        self._is_shared = streams is not None
+        if streams:
+            self._request.method, self._request.body = "POST", json_of(streams)
+            self._request.headers["Content-Type"] = "application/json"
         self._parser = MessageParser(b"" if accept == NDJSON else b"data:")
         self._problem: Json | None = None
 
@@ -232,5 +244,6 @@ class Messages:
         if not (chunk := await self._connection.io(self._response.chunk())):
             raise Unavailable("the response was cut off")
         messages = self._parser.feed(chunk)
-        self._problem = next((message for message in messages if message.get("type") == "error"), None)
+        errors = (message for message in messages if message.get("type") == "error")
+        self._problem = next((error for error in errors if not (self._is_shared and "stream" in error)), None)
         return messages[: messages.index(self._problem)] if self._problem else messages

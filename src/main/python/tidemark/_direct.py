@@ -195,6 +195,9 @@ class _Response:
     def header(self, name: str) -> str:
         return self._response.headers.get(name, "")
 
+    def cookies(self) -> list[str]:
+        return self._response.headers.get_all("Set-Cookie", [])
+
     async def read(self) -> bytes:
         try:
             body = self._response.read()

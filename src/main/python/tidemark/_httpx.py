@@ -61,6 +61,9 @@ class _Head:
     def header(self, name: str) -> str:
         return str(self._response.headers.get(name, ""))
 
+    def cookies(self) -> list[str]:
+        return self._response.headers.get_list("Set-Cookie")
+
 
 class AsyncTransport:
     def __init__(self, endpoint: Endpoint) -> None:

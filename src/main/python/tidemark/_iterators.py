@@ -106,6 +106,10 @@ class Resumable(AsyncGenerator[T, None]):
             await asyncio.wait([cancel(self._pump.task)])
 
     def __del__(self) -> None:
+        self.abandon()
+
+    def abandon(self) -> None:
+        """Ends the reading, from any thread."""
         if self._pump and not self._pump.task.done():
             with suppress(RuntimeError):  # The loop is closed.
                 self._pump.task.get_loop().call_soon_threadsafe(cancel, self._pump.task)

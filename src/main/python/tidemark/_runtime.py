@@ -88,6 +88,9 @@ class Response(Protocol):
     def header(self, name: str) -> str:
         """Empty if the response lacks the header."""
 
+    def cookies(self) -> list[str]:
+        """The headers Set-Cookie."""
+
     async def read(self) -> bytes: ...
 
     async def chunk(self) -> bytes:

@@ -1,7 +1,10 @@
 """The results of calls."""
 
 from dataclasses import dataclass, field
-from typing import Any
+from typing import TYPE_CHECKING, Any
+
+if TYPE_CHECKING:
+    from ._errors import TidemarkError
 
 
 @dataclass(frozen=True, slots=True)
@@ -62,6 +65,21 @@ class Tail:
     complete: bool
     """False if some of the events that were asked for are missing."""
     finish_reason: str | None
+
+
+@dataclass(frozen=True, slots=True)
+class StreamTail:
+    """A `Tail` among those of many streams."""
+
+    stream: str
+    events: list[Event]
+    cursor: str | None
+    complete: bool
+    finish_reason: str | None = None
+    unread: int | None = None
+    """The number of events after the cursor that was given, counted up to 1,000."""
+    error: "TidemarkError | None" = None
+    """The reason why there are no events and no cursor."""
 
 
 @dataclass(frozen=True, slots=True)

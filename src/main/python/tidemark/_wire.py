@@ -164,16 +164,25 @@ def parse(text: bytes) -> Json:
 
 
 def parse_page(text: bytes) -> Json:
-    """Parses any response. If it has `events`, these are parsed one by one, so that each has `raw`."""
+    """Parses any response. Its `events`, or those of its `streams`, are parsed one by one, so that each has `raw`."""
     if _PAGE.encode() in text:
         with suppress(ValueError, IndexError, RecursionError):
             whole = text.decode(errors="surrogatepass")
-            at = opening = whole.index(_PAGE) + len(_PAGE) - 2
-            events: list[Json] = []
-            while not events or whole[at] == ",":
-                event, at = _object_at(whole, at + 1)
-                events.append(event)
-            return _object_at(whole[: opening + 1] + whole[at:], 0)[0] | {"events": events}
+            # In the rest of the text, each list is replaced by its index.
+            lists: list[list[Json]] = []
+            rest, at = "", 0
+            while (found := whole.find(_PAGE, at)) >= 0:
+                rest += f'{whole[at:found]}"events":[{len(lists)}'
+                at = found + len(_PAGE) - 2
+                lists.append([])
+                while not lists[-1] or whole[at] == ",":
+                    event, at = _object_at(whole, at + 1)
+                    lists[-1].append(event)
+            page = _object_at(rest + whole[at:], 0)[0]
+            for owner in page.get("streams", [page]):
+                if owner.get("events"):
+                    owner["events"] = lists[owner["events"][0]]
+            return page
     return parse(text)
 
 
@@ -208,7 +217,8 @@ class MessageParser:
         self._rest += rest
         if len(self._rest) > LINE_BYTES_MAX:
             raise TidemarkError(f"a line of the response has more than {LINE_BYTES_MAX} bytes")
-        return [parse(line[len(self._prefix) :]) for line in lines if line.startswith(self._prefix) and line.strip()]
+        texts = (line[len(self._prefix) :] for line in lines if line.startswith(self._prefix) and line.strip())
+        return [parse_page(text[1:]) if text.startswith(b' {"type":"events"') else parse(text) for text in texts]
 
 
 def event_of(message: Json) -> Event:

@@ -75,3 +75,17 @@ def test_an_async_token_function_and_a_login_in_the_url_are_used(kind, relay, st
     result(kind(relay.url, token=token).append(stream, 1))
     result(kind(relay.url.replace("//", "//user:secret@")).append(stream, 2))
     assert [request.headers["Authorization"] for request in relay.requests] == ["Bearer abc", "Basic dXNlcjpzZWNyZXQ="]
+
+
+@both
+def test_the_cookies_of_a_load_balancer_come_back(kind, relay, stream):
+    def stick(request):
+        relay.rule = lambda later: later.forward()
+        request.send_response(503)
+        for cookie in ("node=a; Path=/", "b=1; Path=/v1", "c=1; Path=/other", "d=1; Path=/; Max-Age=0"):
+            request.send_header("Set-Cookie", cookie)
+        request.end_headers()
+
+    relay.rule = stick
+    result(kind(relay.url).append(stream, 1))
+    assert [request.headers["Cookie"] for request in relay.requests] == [None, "b=1; node=a"]

@@ -50,6 +50,8 @@ export class Call {
   result = new Promise(resolve => { this.#resolve = resolve; });
   /** @type {'no' | 'unknown'} the truth if the call ended now */
   stored = 'no';
+  /** @type {((failure: Error) => void) | undefined} may settle the call at its `timeoutMs` */
+  onTimeout;
   #stream;
   #timer;
 
@@ -74,8 +76,11 @@ export class Call {
     this.#stream = stream;
     countUnconfirmed(stream, this.events);
     if (timeoutMs === undefined) return;
-    const timeOut = () => this.fail(errorOf('append_timeout', `no acknowledgement within ${timeoutMs} ms`, { retryable: true }), this.stored);
-    this.#timer = setTimeout(timeOut, timeoutMs);
+    this.#timer = setTimeout(() => {
+      const failure = errorOf('append_timeout', `no acknowledgement within ${timeoutMs} ms`, { retryable: true });
+      this.onTimeout?.(failure);
+      this.fail(failure, this.stored);
+    }, timeoutMs);
   }
 
   get isOpen() {

@@ -9,6 +9,24 @@ export const NO_CONNECTION = `${PROBLEM}too_many_event_streams`;
 
 /** @type {Set<URL>} the addresses of the event streams that are open */
 export const eventStreams = new Set();
+/** @type {Set<URL>} the same, with those that are still being asked for */
+export const askedEventStreams = new Set();
+/** @type {Set<URL>} the addresses of the WebSockets that are open */
+export const webSockets = new Set();
+
+/**
+ * @param {URL} address of an event stream that replaces a WebSocket
+ * @returns {Error | undefined} a problem if other WebSockets work, and the event stream would take the page's last connection
+ */
+export function noSpareConnection(address) {
+  const count = (/** @type {Set<URL>} */ all) => [...all].filter(open => open.host === address.host).length;
+  if (!globalThis.location || count(askedEventStreams) < BROWSER_CONNECTIONS - 1 || count(webSockets) === 0) return undefined;
+  const loaded = /** @type {PerformanceResourceTiming[]} */ (performance.getEntriesByType('resource'));
+  if (loaded.some(({ name, nextHopProtocol }) => name.startsWith(`${address.origin}/`) && /^h[23]/.test(nextHopProtocol))) return undefined;
+  const detail = 'the browser opens no more WebSockets (Chromium allows 255), and the last HTTP connection stays free for other calls;'
+    + ' followers share a WebSocket if they have one token, and if the server and its proxy have /v1/subscribe';
+  return Object.assign(noConnection(''), { message: detail, detail, full: true });
+}
 
 /**
  * @param {string} users the beginning of a sentence: who keeps the connections
@@ -34,7 +52,7 @@ export async function fetchUnlessStuck(address, request) {
   request.signal?.throwIfAborted();
   request.signal?.addEventListener('abort', () => abort.abort(request.signal?.reason));
   const isFull = () => [...eventStreams].filter(open => open.origin === address.origin).length >= BROWSER_CONNECTIONS;
-  const health = address.origin + address.pathname.replace(/(.*)\/v1\/(streams.*|events$)/, '$1/health/live');
+  const health = address.origin + address.pathname.replace(/(.*)\/v1\/(streams.*|(events|tails|subscribe)$)/, '$1/health/live');
   const isSilent = () => fetch(health, { signal: AbortSignal.timeout(STUCK_MS) })
     .then(() => false, failure => failure.name === 'TimeoutError');
   let waits = true;

@@ -1,28 +1,42 @@
 // Follows a stream over any break of the connection.
-import { NO_CONNECTION, noConnection } from './connections.js';
+import { NO_CONNECTION, noSpareConnection } from './connections.js';
+import { Crowd } from './crowds.js';
 import { parse } from './messages.js';
 import { checkTimeLimit, warnOfUnknown, withoutNulls } from './options.js';
-import { endOf, FINISHED, isAbsence, problemOf, tell } from './problems.js';
+import { endOf, FINISHED, isAbsence, needsUpgrade, problemOf, tell } from './problems.js';
 import { addressOf } from './requests.js';
 import { LOOK_MS, pauseMs } from './retries.js';
-import { openConnection } from './transports.js';
+import { openConnection, watchSilence } from './transports.js';
 
 /** @import * as Api from '../../../../../packaging/npm/tidemark.js' */
 
-/** The server writes at least every 15 seconds. A connection that is silent for longer than this is dead. */
-const SILENCE_MS = 20_000;
 /** Characters of messages that may wait for a handler. Above this the connection is cut, and made again when the handler has caught up. */
 const BACKLOG_CHARS_MAX = 2 << 20;
 /** After so long, a follower with a token warns that its stream may be refused rather than absent. The server doesn't say which. */
 const DOUBT_MS = 3_000;
-const FOLLOW_OPTIONS = ['after', 'tail', 'filter', 'onSearched', 'awaitHandler', 'wait', 'onFinish', 'url', 'token', 'view', 'transport', 'onGap',
+export const FOLLOW_OPTIONS = ['after', 'tail', 'filter', 'onSearched', 'awaitHandler', 'wait', 'onFinish', 'url', 'token', 'view', 'transport', 'onGap',
   'onState', 'waitMs'];
 
 /** @type {typeof Api.follow} */
 export function follow(stream, onEvent, given) {
   const options = withoutNulls(given);
   warnOfUnknown('follow', options, FOLLOW_OPTIONS);
-  const { tail, filter, url, token, view, transport, awaitHandler, waitMs, wait = waitMs !== undefined } = options;
+  const { url, token, transport } = options;
+  return followIn(transport ? new Crowd(url, token, 'never') : Crowd.of(url, token), stream, onEvent, given);
+}
+
+/**
+ * @param {Crowd} crowd has the token
+ * @param {string} stream
+ * @param {(event: Api.TidemarkEvent) => unknown} onEvent
+ * @param {Api.FollowOptions | undefined} given
+ * @param {() => void} [onClose]
+ * @returns {Api.Subscription}
+ */
+export function followIn(crowd, stream, onEvent, given, onClose) {
+  const options = withoutNulls(given);
+  const name = `${stream}`.normalize();
+  const { tail, filter, url, view, transport, awaitHandler, waitMs, wait = waitMs !== undefined } = options;
   checkTimeLimit('waitMs', waitMs, 0);
   const onGap = options.onGap ?? (gap => console.warn(`events of '${stream}' are missing`, gap));
   const onSearched = options.onSearched ?? (search => search.next && console.warn(`older events of '${stream}' weren't searched`, search));
@@ -30,7 +44,7 @@ export function follow(stream, onEvent, given) {
     if (state === 'ended' && problem?.type !== FINISHED) console.error(`following '${stream}' ended: ${problem?.detail ?? problem?.title}`, problem);
     else if (problem?.type === NO_CONNECTION) console.error(`following '${stream}' waits: ${problem.detail}`, problem);
   });
-  const subscription = { cursor: options.after, close: () => { closed = true; stopWaiting(); disconnect(); } };
+  const subscription = { cursor: options.after, close };
   const backlog = inOrder();
   /** Ends the connection or the pause before the next one. */
   let disconnect = () => {};
@@ -45,6 +59,15 @@ export function follow(stream, onEvent, given) {
   let stopWaiting = () => {};
   /** True from a refusal of the token until the server has accepted the next one. */
   let renewing = false;
+
+  function close() {
+    if (closed) return;
+    closed = true;
+    stopWaiting();
+    disconnect();
+    crowd.count(-1);
+    onClose?.();
+  }
 
   /**
    * Runs a step at once, or with `awaitHandler` behind the steps before it.
@@ -67,26 +90,24 @@ export function follow(stream, onEvent, given) {
   /** @param {Api.Problem} absence */
   function beginWaiting(absence) {
     const limit = waitMs === undefined ? undefined : setTimeout(end, waitMs, { ...absence, detail: `${absence.detail}; waited ${waitMs} ms` });
-    const doubt = token && !options.onState ? setTimeout(() => console.warn(`following '${stream}' waits: ${absence.detail}`), DOUBT_MS) : undefined;
+    const doubt = crowd.token && !options.onState ? setTimeout(() => console.warn(`following '${stream}' waits: ${absence.detail}`), DOUBT_MS) : undefined;
     stopWaiting = () => [limit, doubt].forEach(timer => clearTimeout(timer));
   }
 
   const asksToWait = () => wasAbsent && serverWaits && !greeted;
+  const lacksRoute = (/** @type {boolean} */ bySocket) => crowd.shares === 'always' && crowd.isRefused(bySocket);
 
   function connect() {
     const trySocket = socketsWork || (failures % 2 === 0 && typeof WebSocket === 'function');
-    const bySocket = transport ? transport === 'websocket' : trySocket;
+    const bySocket = transport ? transport === 'websocket' : trySocket && !lacksRoute(true);
     const start = subscription.cursor ? { after: subscription.cursor } : { tail };
-    const address = addressOf(url, stream, bySocket ? 'subscribe' : 'events', { ...start, view, filter, wait: asksToWait() || undefined });
-    let heard = true;
-    let answered = false;
+    const query = { ...start, view, filter, wait: asksToWait() || undefined };
+    const address = addressOf(url, stream, bySocket ? 'subscribe' : 'events', query);
     /** @type {Api.Problem | undefined} */
     let problem;
 
-    /** @param {string} text */
-    const receive = text => {
-      const message = parse(text);
-      heard = answered = true;
+    /** @type {(message: any, chars: number) => void} */
+    const receive = (message, chars) => {
       // The message `finished` follows the finish.
       if (message.finish) return;
       if (message.type === 'finished') disconnect();
@@ -94,13 +115,13 @@ export function follow(stream, onEvent, given) {
       else renewing = false;
       if (message.type === 'waiting') failures = 0;
       if (message.type === 'hello') {
-        if (message.stream !== stream && stream.includes?.('/')) return end(renamed(stream, message.stream));
+        if (message.stream !== name && stream.includes?.('/')) return end(renamed(stream, message.stream));
         failures = 0;
         greeted = true;
         stopWaiting();
         socketsWork ||= bySocket;
       }
-      inTurn(() => deliver(message), text.length);
+      inTurn(() => deliver(message), chars);
       if (backlog.chars > BACKLOG_CHARS_MAX) {
         disconnect();
         inTurn(connect, 0);
@@ -109,19 +130,35 @@ export function follow(stream, onEvent, given) {
 
     /** @param {Api.Problem} [failure] */
     const lost = failure => {
+      if (closed) return;
       disconnect();
-      if ((problem ?? failure)?.status === 401) discardToken?.();
       inTurn(() => reconnect(problem ?? failure), 0);
     };
 
-    const { cut, discardToken } = openConnection(bySocket, address, token, receive, lost);
-    const watch = setInterval(() => {
-      if (!heard) lost(bySocket || answered || !globalThis.location ? undefined : noConnection("the server doesn't answer, or other tabs"));
-      heard = false;
-    }, SILENCE_MS);
+    const connectAlone = () => {
+      const obstacle = lacksRoute(bySocket) ? needsUpgrade('/v1/subscribe') : !bySocket && !transport && noSpareConnection(address);
+      if (obstacle) {
+        const timer = setTimeout(lost, 0, obstacle);
+        return () => clearTimeout(timer);
+      }
+      const own = openConnection(bySocket, address, crowd.token, text => {
+        silence.heard();
+        receive(parse(text), text.length);
+      }, failure => {
+        if ((problem ?? failure)?.status === 401) own.discardToken?.();
+        lost(failure);
+      });
+      const silence = watchSilence(bySocket, lost);
+      return () => {
+        silence.stop();
+        own.cut();
+      };
+    };
+
+    const refused = () => closed || inTurn(connect, 0);
+    const cut = crowd.join(bySocket, { stream: name, query, address, receive, lost, refused }) ?? connectAlone();
     disconnect = () => {
       disconnect = () => {};
-      clearInterval(watch);
       cut();
     };
   }
@@ -157,7 +194,7 @@ export function follow(stream, onEvent, given) {
    * @param {any} problem
    */
   function reconnect(problem) {
-    if (problem?.status === 401 && typeof token === 'function' && !renewing) {
+    if (problem?.status === 401 && typeof crowd.token === 'function' && !renewing) {
       renewing = true;
       return connect();
     }
@@ -172,7 +209,7 @@ export function follow(stream, onEvent, given) {
     wasFull ||= problem?.full;
     if (crowdedOut || (!awaited && problem?.retryable === false && !(problem.status >= 500))) return end(problem);
     if (awaited) {
-      if (token) problem.detail += ', or the token may not read it';
+      if (crowd.token) problem.detail += ', or the token may not read it';
       if (!wasAbsent) beginWaiting(problem);
       failures = 0;
       // All that the stream will have is newer than this call.
@@ -185,7 +222,13 @@ export function follow(stream, onEvent, given) {
     tell(onState, 'waiting', problem);
   }
 
-  connect();
+  crowd.count(1);
+  try {
+    connect();
+  } catch (failure) {
+    close();
+    throw failure;
+  }
   return subscription;
 }
 

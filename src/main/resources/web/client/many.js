@@ -1,7 +1,7 @@
 // Appends to many streams with one request. The envelopes of one stream are a part, and only parts that can still succeed are sent again.
 import { mayHaveStored, noAcknowledgement, SLOW_BYTES_PER_MS } from './batches.js';
 import { asError, Call } from './calls.js';
-import { refuseUnknown, withoutNulls } from './options.js';
+import { checkTimeLimit, refuseUnknown, withoutNulls } from './options.js';
 import { errorOfPart } from './parts.js';
 import { ENVELOPES, jsonOf } from './payloads.js';
 import { unusable } from './problems.js';
@@ -11,7 +11,7 @@ import { mayPass, pauseMs, sleep } from './retries.js';
 
 /** @import * as Api from '../../../../../packaging/npm/tidemark.js' */
 
-const MANY_OPTIONS = ['url', 'token', 'deadlineMs', 'finishAfterIdle', 'expireAfter', 'maxQueuedBytes'];
+const MANY_OPTIONS = ['url', 'token', 'deadlineMs', 'finishAfterIdle', 'expireAfter', 'maxQueuedBytes', 'timeoutMs'];
 const FAILED_SHOWN_MAX = 5;
 
 /** @typedef {{stream: string, lines: string[], inDoubt: boolean, appended?: Api.AppendedTo, failure?: any}} Part */
@@ -24,11 +24,14 @@ export function appendMany(envelopes, given) {
   try {
     const options = withoutNulls(given);
     refuseUnknown(options, MANY_OPTIONS);
+    checkTimeLimit('timeoutMs', options.timeoutMs, 1);
     const parts = partsOf(envelopes);
     // The route lies beside /v1/streams.
     const address = streamsAddress(options.url, '/../events', { finish_after_idle: options.finishAfterIdle, expire_after: options.expireAfter });
     const events = parts.reduce((sum, part) => sum + part.lines.length, 0);
     const call = new Call({ type: ENVELOPES, body: bodyOfParts(parts), lines: 0, events }, options, parts.length > 1 ? `${parts[0].stream}, …` : parts[0].stream);
+    call.onTimeout = failure => settleParts(parts.map(part => (
+      part.failure && !mayPass(part.failure) ? part : { ...part, failure, inDoubt: part.inDoubt || call.stored === 'unknown' })), call);
     const server = address.origin + address.pathname;
     const writer = manyWriters.get(server) ?? { producer: newProducer(), last: Promise.resolve() };
     manyWriters.set(server, writer);
@@ -73,11 +76,13 @@ function bodyOfParts(parts) {
  */
 async function sendParts(address, parts, call, producer) {
   const headers = { 'Content-Type': ENVELOPES, 'Producer-Id': producer.id, 'Producer-Epoch': `${producer.epoch++}`, 'Producer-Seq': '0' };
-  for (let open = parts, failures = 0; open.length > 0; failures++) {
+  for (let open = parts, failures = 0; open.length > 0 && call.isOpen; failures++) {
     const body = open.length === parts.length ? call.payload.body : bodyOfParts(open);
     // The server begins parts for as long as an ordinary append may take.
     const signal = AbortSignal.timeout(2 * ANSWER_MS + Math.ceil(call.bytes / SLOW_BYTES_PER_MS));
+    call.stored = 'unknown';
     const askedMs = await tryParts(open, () => ask(address, call.options.token, { method: 'POST', headers, body, signal }));
+    call.stored = 'no';
     open = open.filter(part => !part.appended && mayPass(part.failure));
     const pause = Math.min(askedMs, Math.max(0, call.until - Date.now()) / 2) + pauseMs(failures) / 5;
     if (open.length === 0 || !(Date.now() + pause < call.until)) break;
@@ -85,7 +90,7 @@ async function sendParts(address, parts, call, producer) {
     // A page may have slept for longer than the server remembers.
     if (Date.now() > call.until + ANSWER_MS) break;
   }
-  settleParts(parts, call);
+  if (call.isOpen) settleParts(parts, call);
 }
 
 /**

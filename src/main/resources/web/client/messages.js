@@ -14,22 +14,26 @@ export function parse(text) {
 }
 
 /**
- * Reads a response that begins with `events`. Each event is cut out of the text, so that it has `raw`.
+ * Reads an object whose first list has events. Each event is cut out of the text, so that it has `raw`.
  *
  * @param {string} text
+ * @param {string} field name of the list
+ * @param {(text: string) => unknown} parseItem
  * @returns {any}
  */
-export function parsePage(text) {
+export function parsePage(text, field = 'events', parseItem = parse) {
   const events = [];
-  for (let at = 0, depth = 0, start = 0; at < text.length; at++) {
+  for (let at = 0, depth = 0, start = 0, list = 0; at < text.length; at++) {
     const char = text[at];
     if (char === '"') {
       for (at++; at < text.length && text[at] !== '"'; at++) at += text[at] === '\\' ? 1 : 0;
     } else if (char === '{' || char === '[') {
       if (++depth === 3) start = at;
+      if (depth === 2 && char === '{') return JSON.parse(text);
+      if (depth === 2) list = at + 1;
     } else if (char === '}' || char === ']') {
-      if (--depth === 2) events.push(parse(text.slice(start, at + 1)));
-      if (depth === 1) return { ...JSON.parse(`{"events":[${text.slice(at)}`), events };
+      if (--depth === 2) events.push(parseItem(text.slice(start, at + 1)));
+      if (depth === 1) return { ...JSON.parse(text.slice(0, list) + text.slice(at)), [field]: events };
     }
   }
   throw new Error('the answer was cut off');

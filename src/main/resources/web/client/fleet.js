@@ -1,0 +1,103 @@
+// Reads and follows many streams at once.
+import { Crowd } from './crowds.js';
+import { FOLLOW_OPTIONS, followIn } from './follow.js';
+import { parsePage } from './messages.js';
+import { refuseUnknown, withoutNulls } from './options.js';
+import { errorOf, needsUpgrade, unusable } from './problems.js';
+import { askForText, streamsAddress } from './requests.js';
+import { retrying } from './retries.js';
+import { STREAMS_MAX } from './shared.js';
+
+/** @import * as Api from '../../../../../packaging/npm/tidemark.js' */
+
+const CONNECTION_OPTIONS = ['url', 'token', 'transport'];
+/** Further time for a page, whose first entry may come from object storage. */
+const TAILS_MS = 20_000;
+
+/** @type {typeof Api.followMany} */
+export function followMany(given) {
+  const common = withoutNulls(given);
+  refuseUnknown(common, FOLLOW_OPTIONS);
+  const crowd = new Crowd(common.url, common.token, 'always');
+  /** @type {Map<string, Api.Subscription>} */
+  const followed = new Map();
+  let closed = false;
+  return {
+    add(stream, onEvent, own) {
+      refuseUnknown(own ?? {}, FOLLOW_OPTIONS.filter(option => !CONNECTION_OPTIONS.includes(option)));
+      if (closed) throw unusable('these subscriptions are closed');
+      const name = `${stream}`.normalize();
+      if (followed.has(name)) throw unusable(`stream '${name}' is followed already; remove it first`);
+      const present = [common, own ?? {}].flatMap(Object.entries).filter(([, value]) => value !== undefined && value !== null);
+      const subscription = followIn(crowd, name, onEvent, { awaitHandler: true, ...Object.fromEntries(present) }, () => followed.delete(name));
+      followed.set(name, subscription);
+      return subscription;
+    },
+    remove: stream => followed.get(`${stream}`.normalize())?.close(),
+    renewToken: token => crowd.renew(token ?? crowd.token),
+    close() {
+      closed = true;
+      followed.forEach(subscription => subscription.close());
+    },
+  };
+}
+
+/**
+ * @param {Api.TailsOf & Api.TailsOptions} which
+ * @param {number} [n]
+ * @param {Api.TailsOptions} [given]
+ * @returns {ReturnType<typeof Api.tails>}
+ */
+export async function* tails(which, n, given) {
+  const options = withoutNulls({ ...which, ...given });
+  const { prefix, streams, url, token, view, signal } = options;
+  if ((prefix === undefined) === !(streams ?? options.cursors) || typeof streams === 'string') {
+    throw unusable('tails takes either { prefix }, or { streams: [name] } and { cursors: { name: cursor } }');
+  }
+  refuseUnknown(options, ['prefix', 'streams', 'cursors', 'url', 'token', 'view', 'deadlineMs', 'signal']);
+  const places = options.cursors instanceof Map ? [...options.cursors] : Object.entries(options.cursors ?? {});
+  const cursors = new Map(places.map(([name, cursor]) => [name.normalize(), cursor]));
+  streamsAddress(url, ''); // throws at once if the option 'url' is wrong
+
+  /** @type {(names?: string[], after?: string) => Promise<{streams: Api.StreamTail[], next?: string}>} */
+  const pageOf = async (names, after) => {
+    const address = streamsAddress(url, '/../tails', { n, view, after, prefix: names ? undefined : prefix || undefined });
+    const body = names && { streams: names, cursors: Object.fromEntries(names.map(name => [name, cursors.get(name) ?? undefined])) };
+    const text = await askForText(address, token, { method: body && 'POST', body, waitMs: TAILS_MS, signal }).catch(failure => {
+      throw failure?.status === 404 ? needsUpgrade('/v1/tails') : failure;
+    });
+    const page = parsePage(text, 'streams', entry => ({ events: [], complete: false, ...parsePage(entry) }));
+    if (!page.missing_shards) return page;
+    throw errorOf('unavailable', `the tails lack the streams of unreachable shards: ${page.missing_shards}`, { retryable: true });
+  };
+
+  const names = [...new Set([...streams ?? [], ...cursors.keys()].map(name => `${name}`.normalize()))].sort();
+  const lots = Array.from({ length: Math.ceil(names.length / STREAMS_MAX) }, () => names.splice(0, STREAMS_MAX));
+  for (const lot of prefix === undefined ? lots : [undefined]) {
+    /** @type {string | undefined} */
+    let after;
+    do {
+      const page = await retrying(() => pageOf(lot, after), options);
+      yield* await withRetriedEntries(page.streams, pageOf, options);
+      after = page.next;
+    } while (after);
+  }
+}
+
+/**
+ * Asks again for the entries whose problem can pass. At the deadline, they keep their problem.
+ *
+ * @param {Api.StreamTail[]} entries
+ * @param {(names: string[]) => Promise<{streams: Api.StreamTail[]}>} pageOf
+ * @param {{deadlineMs?: number, signal?: AbortSignal}} options
+ */
+async function withRetriedEntries(entries, pageOf, options) {
+  const byName = new Map(entries.map(entry => [entry.stream, entry]));
+  const open = () => [...byName.values()].filter(entry => entry.problem?.retryable).map(entry => entry.stream);
+  if (open().length === 0) return entries;
+  await retrying(async () => {
+    for (const entry of (await pageOf(open())).streams) byName.set(entry.stream, entry);
+    if (open().length > 0) throw errorOf('unavailable', 'some streams are away', { retryable: true });
+  }, options).catch(() => options.signal?.throwIfAborted());
+  return [...byName.values()];
+}
