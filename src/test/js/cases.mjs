@@ -813,3 +813,58 @@ export async function aWorkerWarnsWhenItCouldNotExtend({ append, consume }, stre
   const warnings = await warningsOf(() => replacing(Date, 'now', now => now() + blockedMs, work));
   same(warnings.map(warning => warning.includes("wasn't extended within ack_wait")), [true]);
 }
+
+export async function aTimeoutEndsAppendMany({ appendMany, read }, stream, { direct }) {
+  const gate = signal();
+  const failures = await replacing(globalThis, 'fetch', (fetch, ...request) => gate.then(() => fetch(...request)), () => (
+    Promise.all(numbers(2).map(data => failureOf(appendMany([{ stream, data }], { ...direct, timeoutMs: 1 }))))));
+  gate.fire();
+  await appendMany([{ stream, data: 2 }], direct);
+  same([failures.map(failure => failure.failed[0].stored), await dataOf(read(stream, direct))], [['unknown', 'no'], [0, 2]]);
+}
+
+export async function changesOfTheSetDisturbNoOtherFollower({ append, followMany }, stream, { direct }) {
+  await Promise.all(['a', 'b'].map(name => append(stream + name, 0, direct)));
+  for (const transport of [undefined, 'sse']) {
+    let tokens = 0;
+    const many = followMany({ ...direct, transport, tail: 1, token: () => `t${tokens++}` });
+    const got = [];
+    const add = name => watch(many.add, stream + name, event => got.push(name + event.raw));
+    const first = add('a');
+    await first.reaches('live');
+    same((await add('absent').reaches('ended')).status, 404);
+    await many.renewToken();
+    add('b');
+    many.remove(`${stream}b`);
+    await add('b').reaches('live');
+    many.close();
+    same([first.seen, got, tokens], [['open', 'live'], ['a0', 'b0'], 2]);
+  }
+}
+
+/** In a browser. The stand-in for its limit of WebSockets is 20. */
+export async function withoutTheSharedRouteOneConnectionStaysFree({ append, appendMany, follow, followMany }, stream, { direct }) {
+  await appendMany(numbers(27).map(n => ({ stream: stream + n, data: n })), direct);
+  const older = address => `${address}`.replace('/v1/subscribe', '/v1/nothing');
+  const Real = WebSocket;
+  globalThis.WebSocket = class extends Real {
+    constructor(address, protocols) {
+      super(older(address).replace(/2\d\/subscribe/, '/nothing'), protocols);
+    }
+  };
+  await replacing(globalThis, 'fetch', (fetch, address, request) => fetch(older(address), request), async () => {
+    const all = numbers(27).map(n => watch(follow, stream + n, () => {}, { ...direct, token: 'own' }));
+    const problems = await Promise.all(all.map(one => Promise.race([one.reaches('live'), one.reaches('ended')])));
+    await append(stream, 1, direct);
+    all.forEach(one => one.subscription.close());
+    same([all[19].seen, problems.filter(Boolean).map(problem => problem.detail.includes('255'))], [['open', 'live'], [true, true]]);
+    same((await watch(followMany(direct).add, stream, () => {}).reaches('ended')).detail.includes('upgrade the server'), true);
+  }).finally(() => { globalThis.WebSocket = Real; });
+}
+
+export async function aTokenThatIsTooLargeIsNamed({ follow, followMany }, stream, { direct }) {
+  const options = { ...direct, token: 'x'.repeat(9_000) };
+  for (const follower of [watch(follow, stream, () => {}, options), watch(followMany(options).add, stream, () => {})]) {
+    same((await follower.reaches('ended')).detail.includes('http.header_bytes'), true);
+  }
+}

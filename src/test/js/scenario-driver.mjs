@@ -66,6 +66,33 @@ const commands = {
     }, { ...server, after, awaitHandler: true, onGap, onState, onFinish: () => resolve() });
   }),
 
+  async tails({ prefix, cursors }, server) {
+    const tails = [];
+    for await (const { stream, events, complete, problem, unread } of client.tails({ prefix, cursors }, 1, server)) {
+      tails.push([stream, events.map(event => JSON.parse(event.raw)), complete, problem?.status ?? unread ?? 0]);
+    }
+    return { tails };
+  },
+
+  many: ({ streams }, server) => new Promise(resolve => {
+    const many = client.followMany({ ...server, after: 'earliest', wait: true });
+    const got = {};
+    let open = streams.length;
+    const add = stream => many.add(stream, ({ data }) => {
+      (got[stream] ??= []).push(data);
+      if (!data.startsWith('>')) return;
+      many.remove(stream);
+      add(data.slice(1));
+      print({ added: data.slice(1) });
+    }, {
+      onState(state, problem) {
+        if (state === 'ended' && problem.status) got[stream] = [`${problem.status}`];
+        if (state === 'ended' && --open === 0) resolve({ got });
+      },
+    });
+    streams.forEach(add);
+  }),
+
   consume({ stream, group, max, gate, stop }, server) {
     const worker = client.consume(stream, group, event => {
       print(event);

@@ -38,7 +38,7 @@ async def result(call):
 
 
 async def items(iterator):
-    if inspect.isasyncgen(iterator):
+    if inspect.isasyncgen(iterator) or isinstance(iterator, tidemark.AsyncFollowers):
         async for item in iterator:
             yield item
     else:
@@ -85,6 +85,28 @@ def calls_as_futures(client, calls, callers):
     return {"outcomes": list(map(outcome, futures)), "most_open": most_open}
 
 
+async def follow_many(many, streams):
+    got = {}
+
+    def add(stream):
+        many.add(stream, after="earliest", wait=True, on_error=lambda error: got.update({stream: [str(error.status)]}))
+
+    for stream in streams:
+        add(stream)
+    async for stream, event in items(many):
+        got.setdefault(stream, []).append(event.data)
+        if event.data.startswith(">"):
+            many.remove(stream)
+            add(event.data[1:])
+            say(added=event.data[1:])
+    return got
+
+
+def brief(tail):
+    number = tail.error.status if tail.error else tail.unread or 0
+    return [tail.stream, [json.loads(event.raw) for event in tail.events], tail.complete, number]
+
+
 async def perform(client, command):
     stream, gate, stop = command.get("stream"), command.get("gate"), threading.Event()
 
@@ -122,6 +144,11 @@ async def perform(client, command):
             await result(
                 client.consume(stream, command["group"], handle, max=command["max"], stop=stop, on_gap=show_gap)
             )
+        case "many":
+            return {"got": await follow_many(client.follow_many(), command["streams"])}
+        case "tails":
+            tails = client.tails(1, prefix=command.get("prefix"), cursors=command.get("cursors"))
+            return {"tails": [brief(tail) async for tail in items(tails)]}
         case "list":
             return {"names": [listed.name async for listed in items(client.streams(command["prefix"]))]}
     return {}

@@ -4,6 +4,7 @@ import io.vertx.core.json.DecodeException;
 import io.vertx.core.json.JsonArray;
 import io.vertx.core.json.JsonObject;
 import java.util.List;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -15,9 +16,11 @@ import org.jspecify.annotations.Nullable;
  * "read:orders/ metrics"                     scopes with spaces between them
  * </pre>
  *
- * Other scopes are passed over, because a token may be meant for other services, too.
+ * The scope {@code read+write:orders/} stands for two. Other scopes are passed over, because a token may be meant for other services, too.
  */
 final class ClaimedRights {
+    private static final String READ_WRITE = "read+write:";
+
     private ClaimedRights() {}
 
     /**
@@ -67,7 +70,8 @@ final class ClaimedRights {
     }
 
     private static @Nullable Rights ofScopes(List<String> all, String prefix, boolean manages) {
-        List<String> ours = behind(prefix, all);
+        List<String> ours =
+                behind(prefix, all).stream().flatMap(ClaimedRights::single).toList();
         Rights rights = new Rights(
                 behind("read:", ours),
                 behind("write:", ours),
@@ -76,6 +80,12 @@ final class ClaimedRights {
                 ours.contains("admin"),
                 ours.contains("metrics"));
         return rights.isEmpty() ? null : rights;
+    }
+
+    private static Stream<String> single(String scope) {
+        return scope.startsWith(READ_WRITE)
+                ? Stream.of("read:", "write:").map(right -> right + scope.substring(READ_WRITE.length()))
+                : Stream.of(scope);
     }
 
     private static List<String> behind(String prefix, List<String> scopes) {

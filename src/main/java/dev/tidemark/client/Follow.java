@@ -24,7 +24,7 @@ public final class Follow {
 
     private final Map<String, String> start;
     private final Map<String, String> query;
-    private final int heartbeatSeconds;
+    final int heartbeatSeconds;
     /** Longest wait for a stream that doesn't exist; null for no limit. */
     final @Nullable Duration waitMax;
 

@@ -14,13 +14,18 @@ import org.jspecify.annotations.Nullable;
 final class Pages<T> extends Spliterators.AbstractSpliterator<T> {
     private final Function<@Nullable String, JsonFields> fetch;
     private final Function<JsonFields, List<T>> itemsOf;
+    private final Function<JsonFields, @Nullable String> nextOf;
     private Iterator<T> items;
     private @Nullable String next;
 
-    private Pages(Function<@Nullable String, JsonFields> fetch, Function<JsonFields, List<T>> itemsOf) {
+    private Pages(
+            Function<@Nullable String, JsonFields> fetch,
+            Function<JsonFields, List<T>> itemsOf,
+            Function<JsonFields, @Nullable String> nextOf) {
         super(Long.MAX_VALUE, ORDERED | NONNULL);
         this.fetch = fetch;
         this.itemsOf = itemsOf;
+        this.nextOf = nextOf;
         items = turn();
     }
 
@@ -31,20 +36,28 @@ final class Pages<T> extends Spliterators.AbstractSpliterator<T> {
      * @param field the member of a page that has the items
      */
     static <T> Stream<T> of(Function<@Nullable String, JsonFields> fetch, String field, Function<JsonFields, T> item) {
-        return StreamSupport.stream(
-                new Pages<T>(fetch, page -> {
+        return of(
+                fetch,
+                page -> {
                     if (!page.has(field)) {
                         throw new JsonFields.Malformed("it has no '" + field + "'");
                     }
                     return page.objects(field).stream().map(item).toList();
-                }),
-                false);
+                },
+                page -> page.text("next"));
+    }
+
+    static <T> Stream<T> of(
+            Function<@Nullable String, JsonFields> fetch,
+            Function<JsonFields, List<T>> itemsOf,
+            Function<JsonFields, @Nullable String> nextOf) {
+        return StreamSupport.stream(new Pages<>(fetch, itemsOf, nextOf), false);
     }
 
     private Iterator<T> turn() {
         return TidemarkException.understood("the answer isn't Tidemark's", () -> {
             JsonFields page = fetch.apply(next);
-            next = page.text("next");
+            next = nextOf.apply(page);
             return itemsOf.apply(page).iterator();
         });
     }

@@ -11,6 +11,7 @@ import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
+import java.util.Collection;
 import java.util.Collections;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
@@ -338,6 +339,45 @@ public final class TidemarkClient implements AutoCloseable {
         Subscription subscription = new Subscription(http, stream, from, subscriber);
         subscription.start();
         return subscription;
+    }
+
+    // ---- many streams
+
+    /**
+     * The newest events of the streams with a prefix, by name. Pages are fetched as they are reached. One stream's failure is in its entry.
+     *
+     * @param n number of events of each stream, 0 to 1,000
+     * @throws TidemarkException as {@link #streams}
+     */
+    public Stream<StreamTail> tails(String prefix, int n) {
+        return tails(prefix, n, View.LIVE);
+    }
+
+    /** The same as {@link #tails(String, int)}, in the given view. */
+    public Stream<StreamTail> tails(String prefix, int n, View view) {
+        return new TailPages(http, tries, n, view).ofPrefix(prefix);
+    }
+
+    /** The same as {@link #tails(String, int)}, for any number of named streams. */
+    public Stream<StreamTail> tails(Collection<String> streams, int n) {
+        return tails(streams, n, View.LIVE);
+    }
+
+    /** The same as {@link #tails(Collection, int)}, in the given view. */
+    public Stream<StreamTail> tails(Collection<String> streams, int n, View view) {
+        return new TailPages(http, tries, n, view).ofNames(streams, Map.of());
+    }
+
+    /** The same as {@link #tails(Collection, int)}, with the number of {@link StreamTail#unread} events after each stream's cursor. */
+    public Stream<StreamTail> tails(Map<String, String> cursors, int n) {
+        return new TailPages(http, tries, n, View.LIVE).ofNames(cursors.keySet(), cursors);
+    }
+
+    /** Begins an empty set of subscriptions that share a connection and a thread. */
+    public Subscriptions subscribeMany() {
+        Subscriptions subscriptions = new Subscriptions(http);
+        subscriptions.start();
+        return subscriptions;
     }
 
     // ---- consumer groups

@@ -154,6 +154,13 @@ public final class TidemarkException extends RuntimeException {
         return new TidemarkException(status, type, detail + explanation, retryable, what, 0, fields, this);
     }
 
+    /** Explains the 404 of a route that older servers lack. */
+    TidemarkException ofNewRoute(String route) {
+        return status == 404
+                ? with(null, "; the server or a proxy lacks " + route + ", so upgrade the server or check the URL")
+                : this;
+    }
+
     /** A copy of this failure that stands for a whole call of {@code appendMany}. */
     TidemarkException ofStreams(Map<String, TidemarkException> failed, Map<String, Appended> appended) {
         String names = failed.entrySet().stream()

@@ -26,6 +26,7 @@ import dev.tidemark.search.SearchFigures;
 import dev.tidemark.spread.SpreadMap;
 import io.netty.channel.ChannelPipeline;
 import io.netty.handler.codec.http.HttpRequestDecoder;
+import io.netty.handler.codec.http.TooLongHttpHeaderException;
 import io.netty.handler.codec.http.websocketx.extensions.WebSocketServerExtensionHandler;
 import io.netty.handler.codec.http.websocketx.extensions.compression.PerMessageDeflateServerExtensionHandshaker;
 import io.vertx.core.Future;
@@ -297,6 +298,11 @@ public final class HttpEdge extends VerticleBase {
         Exchange exchange = begin(request);
         if (exchange != null) {
             exchange.response.putHeader(HttpHeaders.CONNECTION, HttpHeaders.CLOSE);
+            if (request.decoderResult().cause() instanceof TooLongHttpHeaderException
+                    && !options.allowedOrigins().isEmpty()) {
+                // The header Origin may lie in the part that wasn't read. This response tells nothing but the limit.
+                exchange.response.putHeader(HttpHeaders.ACCESS_CONTROL_ALLOW_ORIGIN, "*");
+            }
             exchange.refuse(ProblemJson.ofInvalid(request.decoderResult().cause(), options.headerBytesMax()));
         }
     }

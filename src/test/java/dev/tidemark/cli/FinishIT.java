@@ -58,6 +58,25 @@ class FinishIT {
     }
 
     @Test
+    void tailNamesEachOfSeveralStreams() {
+        ok("[1]\n[2]\n", "append several/a --finish done");
+        ok("[3]\n", "append several/b --finish done");
+        assertEquals(
+                "several/a\t[2]\nseveral/b\t[3]\n",
+                ok("", "tail --prefix several/ -n 1 --no-finish --output data").out());
+        assertEquals(
+                List.of("several/a", "several/a", "several/b"),
+                ok("", "tail several/b several/a -f")
+                        .out()
+                        .lines()
+                        .map(line -> new JsonObject(line).getString("stream"))
+                        .sorted()
+                        .toList());
+        assertFails(1, "absent: ", "", "tail absent several/a");
+        assertFails(1, "events of 1 stream may be missing", "", "tail absent several/a -f --wait-for 1s");
+    }
+
+    @Test
     void followersAndConsumersWaitAndEndWithTheInputOfAnAppend() {
         List<String> lines = List.of(
                 "tail -f run",

@@ -29,6 +29,7 @@ class UsageTest {
         read s --follow --reverse              | --follow has no end
         tail                                   | Missing required parameter: 'STREAM'
         tail s -n -1                           | -n: '-1' isn't a whole number from 0
+        tail --prefix=a/ -f                    | --prefix excludes --follow; follow a collection
         tail s -n ten                          | -n: 'ten' isn't a whole number from 0
         tail s --output xml                    | Invalid value for option '--output'
         tail s --view dead                     | Invalid value for option '--view'

@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import dev.tidemark.support.RunningServer;
 import dev.tidemark.support.Waiting;
 import dev.tidemark.support.browser.Chromium;
+import dev.tidemark.support.client.Api;
 import dev.tidemark.support.proxy.FrontProxy;
 import java.util.List;
 import java.util.Map;
@@ -107,6 +108,55 @@ class BrowserIT {
         assertEquals(
                 "following 'greetings' ended: stream 'greetings' was deleted",
                 CHROMIUM.logged("error").get(0).getString(0));
+    }
+
+    /** One page follows through two proxies, of which one blocks WebSockets. */
+    @Test
+    void manyFollowersGoLiveAndThePageAppendsAcrossAKill() throws Exception {
+        int streams = Integer.getInteger("tidemark.streams", 270);
+        try (FrontProxy open = new FrontProxy(SERVER::url);
+                FrontProxy blocking = new FrontProxy(SERVER::url)) {
+            blocking.blockSockets();
+            appendToEach(streams, 0);
+            CHROMIUM.open("""
+                    <script type="module">
+                      import { append, follow } from '%1$s/tidemark.js';
+                      for (const url of ['%1$s', '%2$s']) {
+                        const [live, counts] = [new Set(), [0, 0, 0]];
+                        for (let n = 0; n < %3$d; n++) {
+                          let next = 0;
+                          follow(`fleet/${n}`, ({ data }) => {
+                            if (data !== next++) console.error(n, data);
+                            if (++counts[data] === %3$d && data > 0) console.log(data);
+                          }, { url, tail: 1, onState(state, problem) {
+                            if (state === 'ended') console.error(n, problem);
+                            if (state !== 'live' || live.has(n) || live.add(n).size < %3$d) return;
+                            append('of the page', 1, { url }).then(() => console.log(0), console.error);
+                          } });
+                        }
+                      }
+                    </script>
+                    """.formatted(open.url(), blocking.url(), streams));
+            awaitLogged(2);
+            appendToEach(streams, 1);
+            SERVER.killAndRestart();
+            appendToEach(streams, 2);
+            awaitLogged(6);
+        }
+    }
+
+    private static void appendToEach(int streams, int value) {
+        List<String> envelopes = IntStream.range(0, streams)
+                .mapToObj(n -> Api.envelope("fleet/" + n, value))
+                .toList();
+        await().until(() ->
+                SERVER.api().send(SERVER.api().many("test", value, envelopes)).status() <= 201);
+    }
+
+    private static void awaitLogged(int lines) {
+        await().until(() -> CHROMIUM.logged("log").size() == lines
+                || !CHROMIUM.logged("error").isEmpty());
+        assertEquals(List.of(), CHROMIUM.logged("error"));
     }
 
     @Test

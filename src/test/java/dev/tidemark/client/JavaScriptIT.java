@@ -75,6 +75,9 @@ class JavaScriptIT {
             "manyPartsGoInHalvesAndHoldUpNoLaterCall",
             "aTimeoutEndsACallAndSaysWhetherItWasSent",
             "valuesThatJsonLacksAreNamed",
+            "aTimeoutEndsAppendMany",
+            "changesOfTheSetDisturbNoOtherFollower",
+            "aTokenThatIsTooLargeIsNamed",
             "settingsAreReadChangedAndReset");
     private static final List<String> OF_GROUPS = List.of(
             "aWorkerAcknowledgesRetriesAndRejects",
@@ -88,8 +91,11 @@ class JavaScriptIT {
             "aWorkerFallsBackForAnOlderServer",
             "handlersRunSideBySideAndEndAsOne",
             "aWorkerWarnsWhenItCouldNotExtend");
-    private static final List<String> IN_A_BROWSER =
-            List.of("theConsoleReplacesOnlyTheBadByteToo", "aBeaconIsStored", "aSeventhEventStreamGetsAnError");
+    private static final List<String> IN_A_BROWSER = List.of(
+            "theConsoleReplacesOnlyTheBadByteToo",
+            "aBeaconIsStored",
+            "aSeventhEventStreamGetsAnError",
+            "withoutTheSharedRouteOneConnectionStaysFree");
 
     private static FrontProxy cutting;
     private static HttpServer foreign;

@@ -6,6 +6,7 @@ import dev.tidemark.client.wire.JsonFields;
 import dev.tidemark.client.wire.JsonText;
 import dev.tidemark.event.ContentType;
 import dev.tidemark.event.id.Problem;
+import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 
 /** Forms in which an event is printed, without a line end. */
@@ -61,4 +62,15 @@ enum EventForm {
             + " default: ${DEFAULT-VALUE}.";
 
     abstract byte[] print(Event event);
+
+    /** The same with the stream: as the first field of JSON, or before a tab. */
+    byte[] print(String stream, Event event) {
+        String name = this == json ? "{\"stream\":" + JsonText.quote(stream) + "," : Problem.visible(stream) + "\t";
+        byte[] head = name.getBytes(StandardCharsets.UTF_8);
+        ByteBuffer rest = ByteBuffer.wrap(print(event)).position(this == json ? 1 : 0);
+        return ByteBuffer.allocate(head.length + rest.remaining())
+                .put(head)
+                .put(rest)
+                .array();
+    }
 }

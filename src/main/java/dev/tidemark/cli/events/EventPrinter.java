@@ -8,6 +8,7 @@ import dev.tidemark.client.Gap;
 import dev.tidemark.client.Matches;
 import dev.tidemark.client.Tail;
 import dev.tidemark.client.TidemarkException;
+import dev.tidemark.event.id.Problem;
 import java.util.List;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
@@ -19,6 +20,9 @@ final class EventPrinter {
     private final Terminal terminal;
     private final EventForm form;
     private final boolean searches;
+    /** Null unless the output has several streams. */
+    private @Nullable String stream;
+
     private long printed;
     private boolean omitsFinish;
     private long printedMax = Long.MAX_VALUE;
@@ -32,6 +36,17 @@ final class EventPrinter {
         this.terminal = terminal;
         this.form = form;
         this.searches = searches;
+    }
+
+    /** A printer that names the stream in each line and note. */
+    static EventPrinter naming(String stream, Terminal terminal, EventForm form) {
+        EventPrinter printer = new EventPrinter(terminal, form);
+        printer.stream = stream;
+        return printer;
+    }
+
+    void note(String text) {
+        terminal.note(stream == null ? text : Problem.visible(stream) + ": " + text);
     }
 
     /** Leaves out the finish of a stream, and prints at most so many other events. */
@@ -117,7 +132,7 @@ final class EventPrinter {
         if ((omitsFinish && event.isFinish()) || printed == printedMax) {
             return;
         }
-        terminal.print(form.print(event));
+        terminal.print(stream == null ? form.print(event) : form.print(stream, event));
         terminal.print(LINE_END);
         printed++;
     }
@@ -126,7 +141,7 @@ final class EventPrinter {
         String from = gap.from() == null ? "the start" : gap.from();
         String events = gap.events() == 0 ? "events" : gap.events() == 1 ? "1 event" : gap.events() + " events";
         String member = gap.member() == Gap.NO_MEMBER ? "" : " of member " + gap.member();
-        terminal.note("gap: " + events + member + " from " + from + " to " + (gap.to() == null ? "?" : gap.to())
+        note("gap: " + events + member + " from " + from + " to " + (gap.to() == null ? "?" : gap.to())
                 + " can't be given (" + gap.reason() + ")"
                 + (gap.earliest() == null ? "" : "; the earliest is " + gap.earliest()));
     }

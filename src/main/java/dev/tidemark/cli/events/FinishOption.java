@@ -11,7 +11,7 @@ import picocli.CommandLine.Option;
 /** The option {@code --no-finish} of {@code tail} and {@code read}. The server counts the finish as an event, so one more is requested for it. */
 final class FinishOption {
     @Option(names = "--no-finish", description = "Don't print or count the event that finishes the stream.")
-    private boolean omitted;
+    boolean omitted;
 
     /** Prepares the printer for a range, and returns the limit to request; null for none. */
     @Nullable

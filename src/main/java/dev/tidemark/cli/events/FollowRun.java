@@ -14,6 +14,7 @@ import dev.tidemark.client.TidemarkException;
 import dev.tidemark.event.id.Problem;
 import java.time.Duration;
 import java.util.concurrent.ExecutionException;
+import java.util.function.Consumer;
 import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
@@ -24,6 +25,9 @@ import org.jspecify.annotations.Nullable;
 final class FollowRun implements Subscriber {
     private static final String TIDEMARKS = "urn:tidemark:problem:";
     static final long LOOK_EVERY_MS = 500;
+
+    /** Told on the subscription's thread. */
+    Consumer<TidemarkException> onFailure = why -> {};
 
     private final TidemarkClient server;
     private final Terminal terminal;
@@ -120,7 +124,7 @@ final class FollowRun implements Subscriber {
         }
     }
 
-    private static RuntimeException failure(@Nullable Throwable why) {
+    static RuntimeException failure(@Nullable Throwable why) {
         if (why instanceof TidemarkException end) {
             if (end.getCause() instanceof CommandFailure || end.getCause() instanceof Terminal.Closed) {
                 return (RuntimeException) end.getCause();
@@ -142,6 +146,12 @@ final class FollowRun implements Subscriber {
     }
 
     @Override
+    public void waiting() {
+        everConnected = true;
+        printer.note("there is no such stream yet; waiting for it");
+    }
+
+    @Override
     public void event(Event event) {
         printer.print(event);
         terminal.flush();
@@ -149,7 +159,7 @@ final class FollowRun implements Subscriber {
 
     @Override
     public void onFinish(String reason) {
-        terminal.note("the stream is finished: " + Problem.visible(reason));
+        printer.note("the stream is finished: " + Problem.visible(reason));
     }
 
     @Override
@@ -171,13 +181,15 @@ final class FollowRun implements Subscriber {
     private void noteLoss(String reason) {
         if (!lossNoted) {
             lossNoted = true;
-            terminal.note(reason + "; trying again");
+            printer.note(reason + "; trying again");
         }
     }
 
     @Override
     public void ended(@Nullable TidemarkException why) {
-        // The command reports the end.
+        if (why != null) {
+            onFailure.accept(why);
+        }
     }
 
     private CommandFailure notThere(TidemarkException why) {

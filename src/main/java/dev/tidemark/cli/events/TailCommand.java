@@ -2,25 +2,63 @@ package dev.tidemark.cli.events;
 
 import dev.tidemark.cli.terminal.Arguments;
 import dev.tidemark.cli.terminal.CommandFailure;
+import dev.tidemark.cli.terminal.ServerOptions;
 import dev.tidemark.cli.terminal.Terminal;
 import dev.tidemark.client.Follow;
 import dev.tidemark.client.Matches;
 import dev.tidemark.client.ReadRange;
 import dev.tidemark.client.View;
 import dev.tidemark.event.Limits;
+import dev.tidemark.event.id.Problem;
+import java.text.Normalizer;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.Locale;
+import java.util.Stack;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
+import picocli.CommandLine.IParameterConsumer;
 import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Model.ArgSpec;
+import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
 
 /** {@code tail STREAM}: prints the newest events; with {@code -f} also those that come later. */
-@Command(name = "tail", description = "Print the newest events of a stream, oldest first.")
-public final class TailCommand extends StreamCommand {
+@Command(name = "tail", description = "Print the newest events of streams, oldest first.")
+public final class TailCommand implements Runnable {
+    private static final int MANY_EVENTS_MAX = 1_000;
+
     /** Names of the views on the command line. */
     enum ViewName {
         live,
         sealed
+    }
+
+    private final Terminal terminal;
+
+    @Mixin
+    private ServerOptions server = new ServerOptions();
+
+    @Parameters(
+            index = "0",
+            arity = "1..*",
+            paramLabel = "STREAM",
+            description = "Name of the stream. With several, each line names its stream.")
+    private List<String> streams = new ArrayList<>();
+
+    @Option(
+            names = "--prefix",
+            parameterConsumer = PrefixFlag.class,
+            description = "Print all streams whose names begin with STREAM.")
+    private boolean isPrefix;
+
+    /** Leaves the value of {@code --prefix=VALUE} to the argument. */
+    static final class PrefixFlag implements IParameterConsumer {
+        @Override
+        public void consumeParameters(Stack<String> rest, ArgSpec option, CommandSpec command) {
+            option.setValue(true);
+        }
     }
 
     @Option(
@@ -55,7 +93,7 @@ public final class TailCommand extends StreamCommand {
     private EventForm output = EventForm.json;
 
     public TailCommand(Terminal terminal) {
-        super(terminal);
+        this.terminal = terminal;
     }
 
     @Override
@@ -65,7 +103,14 @@ public final class TailCommand extends StreamCommand {
                     "-n excludes --after and --from, which --since stands for: after a start, all events are printed");
         }
         long wanted = count == null ? Limits.TAIL_DEFAULT : Long.parseLong(Arguments.count("-n", count));
-        String name = Arguments.stream(stream);
+        if (isPrefix && streams.size() > 1) {
+            throw CommandFailure.usage("--prefix takes one prefix, and no names of streams");
+        }
+        if (isPrefix || streams.size() > 1) {
+            many((int) Math.min(wanted, Integer.MAX_VALUE));
+            return;
+        }
+        String name = Arguments.stream(streams.get(0));
         String condition = filter.text();
         EventPrinter printer = new EventPrinter(terminal, output, condition != null);
         if (!follow) {
@@ -90,6 +135,45 @@ public final class TailCommand extends StreamCommand {
             times.against(client, name);
             return client.read(name, range);
         }));
+    }
+
+    private void many(int n) {
+        streams.stream()
+                .skip(1)
+                .filter(name -> name.startsWith("--"))
+                .findFirst()
+                .ifPresent(option -> {
+                    throw CommandFailure.usage(
+                            "after --, " + Problem.quote(option) + " is no option, but one argument too many");
+                });
+        if (follow && isPrefix) {
+            throw CommandFailure.usage(
+                    "--prefix excludes --follow; follow a collection instead: tidemark streams create NAME collect=PREFIX");
+        }
+        if (start.isGiven() || (!follow && filter.text() != null)) {
+            throw CommandFailure.usage(
+                    "--after and --from take only one stream, and so does --filter without --follow");
+        }
+        List<String> names = isPrefix
+                ? List.of()
+                : streams.stream()
+                        .map(name -> Normalizer.normalize(Arguments.stream(name), Normalizer.Form.NFC))
+                        .distinct()
+                        .toList();
+        ManyTailsRun run = new ManyTailsRun(terminal, output);
+        if (follow) {
+            run.follow(server.builder().build(), names, withOptions(Follow.tail(n)), start.waitLimit);
+            return;
+        }
+        names.forEach(name -> start.await(server, name, terminal));
+        int asked = finish.omitted && n < MANY_EVENTS_MAX ? n + 1 : n;
+        boolean unused = server.ask(client -> {
+            run.print(
+                    isPrefix ? client.tails(streams.get(0), asked, view()) : client.tails(names, asked, view()),
+                    n,
+                    finish.omitted);
+            return true;
+        });
     }
 
     private void search(NewestMatches search, EventPrinter printer) {

@@ -37,6 +37,8 @@ import org.opentest4j.TestAbortedException;
  * calls    calls, callers, deadline_ms, buffer_bytes               see below
  * configure changes                                                ends with the settings, read anew
  * list     prefix
+ * tails    prefix or cursors                                       ends with [stream, data, complete, status or unread] of each
+ * many     streams                                                 ends with the texts that each got; the text >NAME replaces its stream
  * finish, delete
  * </pre>
  *
@@ -154,7 +156,7 @@ final class Driver implements AutoCloseable {
                 .toList();
     }
 
-    private JsonObject await(Predicate<JsonObject> wanted) {
+    JsonObject await(Predicate<JsonObject> wanted) {
         Waiting.await()
                 .dontCatchUncaughtExceptions()
                 .pollInterval(Duration.ofMillis(30))

@@ -13,6 +13,7 @@ import dev.tidemark.client.NewEvent;
 import dev.tidemark.client.Producer;
 import dev.tidemark.client.ReadRange;
 import dev.tidemark.client.Subscriber;
+import dev.tidemark.client.Subscriptions;
 import dev.tidemark.client.TidemarkClient;
 import dev.tidemark.client.TidemarkException;
 import dev.tidemark.client.Worker;
@@ -33,6 +34,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Base64;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
@@ -41,6 +43,7 @@ import java.util.concurrent.CompletionException;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
+import java.util.concurrent.Phaser;
 import java.util.stream.Stream;
 
 /** Runs the commands of a {@link Driver} with the Java client's public API. Knows no scenario, and checks nothing. */
@@ -115,6 +118,8 @@ public final class JavaDriver {
             }
             case "finish" -> client.producer(stream).finish("done");
             case "tail" -> client.tail(stream, command.getInteger("n")).events().forEach(this::print);
+            case "tails" -> done.put("tails", tails());
+            case "many" -> done.put("got", many());
             case "read" -> read();
             case "follow" -> follow();
             case "consume" -> consume();
@@ -217,6 +222,53 @@ public final class JavaDriver {
                 })
                 .done()
                 .join();
+    }
+
+    private List<JsonArray> tails() {
+        Map<String, String> cursors = new HashMap<>();
+        command.getJsonObject("cursors", new JsonObject())
+                .forEach(one -> cursors.put(one.getKey(), (String) one.getValue()));
+        return (cursors.isEmpty() ? client.tails(command.getString("prefix"), 1) : client.tails(cursors, 1))
+                .map(tail -> JsonArray.of(
+                        tail.stream(),
+                        tail.events().stream()
+                                .map(event -> Json.decodeValue(event.text()))
+                                .toList(),
+                        tail.complete(),
+                        tail.problem() == null
+                                ? tail.unread().orElse(0)
+                                : tail.problem().status()))
+                .toList();
+    }
+
+    private Map<String, List<String>> many() {
+        Map<String, List<String>> got = new ConcurrentHashMap<>();
+        Phaser open = new Phaser(1);
+        try (Subscriptions many = client.subscribeMany()) {
+            command.getJsonArray("streams").forEach(name -> add(many, (String) name, got, open));
+            open.arriveAndAwaitAdvance();
+        }
+        return got;
+    }
+
+    private static void add(Subscriptions many, String name, Map<String, List<String>> got, Phaser open) {
+        open.register();
+        var unused = many.add(name, Follow.earliest().waiting(), event -> {
+                    String text = (String) Json.decodeValue(event.text());
+                    got.computeIfAbsent(name, first -> new ArrayList<>()).add(text);
+                    if (text.startsWith(">")) {
+                        many.remove(name);
+                        add(many, text.substring(1), got, open);
+                        OUT.println(JsonObject.of("added", text.substring(1)));
+                    }
+                })
+                .done()
+                .whenComplete((ended, failure) -> {
+                    if (failure != null) {
+                        got.put(name, List.of(kind(failure.getCause())));
+                    }
+                    open.arrive();
+                });
     }
 
     private void consume() {

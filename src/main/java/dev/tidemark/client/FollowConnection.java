@@ -1,0 +1,173 @@
+package dev.tidemark.client;
+
+import dev.tidemark.client.wire.ServerSentEvents;
+import java.io.IOException;
+import java.net.SocketTimeoutException;
+import java.net.http.HttpClient;
+import java.net.http.HttpRequest;
+import java.net.http.HttpResponse.ResponseInfo;
+import java.util.Locale;
+import java.util.function.BooleanSupplier;
+import org.jspecify.annotations.Nullable;
+
+/** Makes the event streams of a follower, one after the other, and sorts their failures. One thread, except for {@link #cut}. */
+final class FollowConnection {
+    /** Renewals of a token in a row. A new token may expire during an outage, before its first use. */
+    private static final int RENEWALS_MAX = 2;
+
+    private static final long HEAD_MS_MAX = 10_000;
+    private static final int MESSAGE_BYTES_MAX = 256 << 20;
+    /** Message of the JDK client when the thread that serves its connections is gone. */
+    private static final String NO_SELECTOR = "selector manager closed";
+
+    interface Receiver {
+        /** Handles one message. Returns the error if the server ends the connection with one, else null. */
+        @Nullable
+        TidemarkException receive(ServerSentEvents.Message message) throws Exception;
+    }
+
+    private final Http http;
+    private final BooleanSupplier isClosed;
+    private volatile @Nullable Inbox inbox;
+    private boolean everGreeted;
+    /** The number of 401s since the server last accepted a token. */
+    private int refusals;
+    /** The token of the current connection. */
+    private @Nullable String token;
+
+    FollowConnection(Http http, BooleanSupplier isClosed) {
+        this.http = http;
+        this.isClosed = isClosed;
+    }
+
+    /** Ends the present connection. */
+    void cut() {
+        Inbox open = inbox;
+        if (open != null) {
+            open.close();
+        }
+    }
+
+    /**
+     * Makes one connection and listens until its end. Returns the failure if a new connection may help; null if this side closed the
+     * connection.
+     */
+    @Nullable
+    TidemarkException once(HttpRequest.Builder request, long silenceMsMax, Receiver receiver) throws Exception {
+        // The head comes with the first message. A busy server may take as long for that one as for any other.
+        Inbox answer = new Inbox(Math.max(HEAD_MS_MAX, silenceMsMax), silenceMsMax);
+        inbox = answer;
+        if (isClosed.getAsBoolean()) {
+            return null;
+        }
+        try {
+            token = http.credentials.current();
+        } catch (TidemarkException e) {
+            return unlessFinal(e);
+        }
+        HttpClient client = http.client();
+        var exchange = http.follow(client, token, request, answer);
+        try {
+            TidemarkException why = listen(answer, receiver);
+            if (why != null && why.type().equals(TidemarkException.CONNECTION_DEAD)) {
+                http.renew(client);
+            }
+            return why;
+        } finally {
+            answer.close();
+            boolean unused = exchange.cancel(true);
+        }
+    }
+
+    private @Nullable TidemarkException listen(Inbox answer, Receiver receiver) throws Exception {
+        TidemarkException refused;
+        try {
+            refused = refusal(answer);
+        } catch (IOException e) {
+            return broken(e);
+        }
+        if (refused != null) {
+            return unlessFinal(refused);
+        }
+        ServerSentEvents messages = new ServerSentEvents(answer, MESSAGE_BYTES_MAX);
+        while (!isClosed.getAsBoolean()) {
+            ServerSentEvents.Message message;
+            try {
+                message = messages.next();
+            } catch (IOException e) {
+                return broken(e);
+            }
+            if (message == null) {
+                String what = "the connection to " + http + " was ended";
+                return isClosed.getAsBoolean()
+                        ? null
+                        : TidemarkException.of(TidemarkException.CONNECTION_LOST, what, true, null);
+            }
+            TidemarkException error = receiver.receive(message);
+            if (error != null) {
+                return unlessFinal(error);
+            }
+            refusals = 0;
+            everGreeted = true;
+        }
+        return null;
+    }
+
+    /** The failure if the answer isn't an event stream, else null. */
+    private @Nullable TidemarkException refusal(Inbox answer) throws IOException {
+        ResponseInfo head = answer.head();
+        if (head == null) {
+            return null;
+        }
+        if (head.statusCode() != 200) {
+            return Http.refusal(head, answer);
+        }
+        String contentType = head.headers().firstValue("Content-Type").orElse("");
+        if (contentType.toLowerCase(Locale.ROOT).startsWith(Http.EVENT_STREAM)) {
+            return null;
+        }
+        // Usually a wrong address, so the user should see it at once. But if Tidemark was here before, something in
+        // between answered, such as the sign-in page of a network. That goes away again, so retry.
+        return TidemarkException.of(
+                TidemarkException.NOT_UNDERSTOOD,
+                "what answered at " + http + " isn't Tidemark: it sent "
+                        + (contentType.isEmpty() ? "no content type" : contentType) + " instead of an event stream",
+                everGreeted,
+                null);
+    }
+
+    /** Returns an error that may pass; throws any other. */
+    private TidemarkException unlessFinal(TidemarkException error) {
+        if (error.status() == 401 && http.credentials.isRenewable() && refusals++ < RENEWALS_MAX) {
+            try {
+                http.credentials.renew(token);
+                return error;
+            } catch (TidemarkException noToken) {
+                refusals = 0;
+                return unlessFinal(noToken);
+            }
+        }
+        if (mayPass(error)) {
+            return error;
+        }
+        throw error;
+    }
+
+    static boolean mayPass(TidemarkException error) {
+        return error.retryable() || error.status() >= 500 || error.status() == 408;
+    }
+
+    private TidemarkException broken(IOException e) {
+        boolean silent = e instanceof SocketTimeoutException;
+        if (silent
+                || e.getCause() instanceof Error
+                || String.valueOf(e.getMessage()).contains(NO_SELECTOR)) {
+            return TidemarkException.of(
+                    TidemarkException.CONNECTION_DEAD,
+                    "the connection to " + http + " is dead: " + e.getMessage(),
+                    true,
+                    e);
+        }
+        return http.lost(e);
+    }
+}
