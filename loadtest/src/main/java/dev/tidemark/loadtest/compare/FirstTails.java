@@ -30,7 +30,7 @@ import java.util.stream.IntStream;
 record FirstTails(CompareOptions options, boolean idle) {
     private static final int TAIL = 10;
     private static final int FOLDS = 12;
-    private static final int REQUEST_STREAMS = 1_000;
+    private static final int REQUEST_STREAMS = 500;
 
     /** Long enough for all caches to expire, with an {@code idle_after} of a second. */
     private static final long FORGETS_MS = 4_000;
@@ -156,12 +156,14 @@ record FirstTails(CompareOptions options, boolean idle) {
                 "TIDEMARK_STREAMS_DEFAULTS_CHUNK_DURATION",
                 "100ms",
                 "TIDEMARK_MEMORY_IDLE_AFTER",
-                "5s");
+                idle ? "5s" : "1h");
         Path data = ServerProcess.newDirectory(options.data(), "tidemark");
         try (Tidemark server =
-                Tidemark.start(start(options.build(options.old())).with(quickFolds), data)) {
+                Tidemark.start(options.build(options.old()).with(settings()).with(quickFolds), data)) {
             fill(server, events);
-            awaitQuiet(server);
+            if (idle) {
+                awaitQuiet(server);
+            }
             server.terminate(Duration.ofMinutes(2));
             Path half = Files.createTempDirectory(
                     Files.createDirectories(options.build().resolve("quiet")), "new");
