@@ -625,6 +625,7 @@ paths:
       description: Covers only streams that the token may read. Idle streams stay idle.
       parameters:
         - $ref: '#/components/parameters/prefix'
+        - {name: count, in: query, description: True to count the streams of all pages., schema: {type: boolean, default: false}}
         - {name: n, in: query, description: Number of events for each stream., schema: {type: integer, minimum: 0, maximum: 1000, default: 10}}
         - {name: limit, in: query, description: Most streams of the page., schema: {type: integer, minimum: 1, maximum: 1000, default: 1000}}
         - {name: after, in: query, description: The `next` of the previous page., schema: {type: string, minLength: 1}}
@@ -1922,6 +1923,7 @@ components:
           items: {$ref: '#/components/schemas/TailEntry'}
         complete: {type: boolean, description: 'True if all entries are complete, no page follows, and no shard is missing.'}
         missing_shards: {type: array, items: {type: integer, format: int64}, description: The shards whose streams the page lacks.}
+        count: {type: integer, format: int64, description: 'The number of streams with the prefix, if asked for and no shard is missing.'}
         next: {type: [string, 'null'], description: Pass this as `after`. Null on the last page.}
 
     TailEntry:

@@ -9,6 +9,8 @@ export const STREAMS_MAX = 1_000;
 const RECONNECT_MS = 250;
 /** A response has this long to greet all its streams, before a change of the set replaces it. */
 const GREETING_MS = 2_000;
+/** A route that has worked must seem refused so often in a row, because a balancer with a dead node fails requests at random. */
+const DOUBTS_MAX = 5;
 /** Statuses that say nothing about the route. */
 const NOT_OF_THE_ROUTE = [401, 408, 429, 431, 502, 503, 504];
 
@@ -74,6 +76,7 @@ export class SharedConnection {
   /** @type {ReturnType<typeof setTimeout> | undefined} */
   #timer;
   #openedMs = -Infinity;
+  #doubtsLeft = 0;
   #crowd;
 
   /**
@@ -191,6 +194,7 @@ export class SharedConnection {
     this.#open(this.#crowd.address, text => {
       const message = text.startsWith('{"type":"events"') ? parsePage(text) : parse(text);
       answered = true;
+      this.#doubtsLeft = DOUBTS_MAX;
       problem = message.type === 'error' && message.stream === undefined ? message : undefined;
       this.#receive(message, text.length);
     }, failure => {
@@ -198,8 +202,9 @@ export class SharedConnection {
       // A response ends with its last subscription.
       if (answered && [...this.#places.values()].every(place => place.stage === 'new')) this.#connectSoon();
       else if (answered || this.#send || isOfTheClient || NOT_OF_THE_ROUTE.includes(failure?.status)) this.#lose(problem ?? failure);
-      else if (ownRouteWorks) this.#refuse();
-      else this.#tryOwnRoute();
+      else if (!ownRouteWorks) this.#tryOwnRoute();
+      else if (this.#doubtsLeft-- > 0) this.#connectSoon();
+      else this.#refuse();
     }, {
       body: () => ({ streams: askAll() }),
       opened: send => {

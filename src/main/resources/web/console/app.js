@@ -31,6 +31,7 @@ function draw() {
     requestAnimationFrame(() => {
       drawing = false;
       render(page(), root);
+      screen.drawn?.();
       focus();
     });
   }

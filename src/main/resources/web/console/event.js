@@ -2,6 +2,7 @@
 
 import { html, nothing } from '../lit-html/lit-html.js';
 import { ask, curl, streamPath } from './api.js';
+import { sourceLink } from './collection.js';
 import { copyButton } from './copy.js';
 import { bytes, dateTime, timeOf } from './format.js';
 import { dump, indented } from './message.js';
@@ -39,7 +40,7 @@ export class OpenEvent {
     this.draw();
   }
 
-  view(wanted) {
+  view(wanted, isOfCollection) {
     const isJson = /[/+]json\b/.test(this.#type);
     const isText = isJson || this.#type.startsWith('text/');
     const forms = ['indented', 'raw', 'bytes'].filter(form => (form === 'indented' ? isJson : form === 'raw' ? isText : true));
@@ -51,6 +52,7 @@ export class OpenEvent {
         <a class="close" href=${changed({ event: '', as: '' })} aria-label="Close">×</a>
       </header>
       <p class="quiet"><code>${this.id}</code>${this.claimed ? html`<br>claims ${dateTime(Number(this.claimed))}` : nothing}</p>
+      ${isOfCollection && this.#payload ? sourceLink(this.#payload) : nothing}
       ${this.#refused ? html`<p class="trouble" role="alert">${this.#refused}</p>` : nothing}
       ${
         this.#payload

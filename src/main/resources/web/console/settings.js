@@ -6,6 +6,7 @@ import { changed, go } from './place.js';
 
 /** The settings by their names in the API and the documents, and what each means. */
 const MEANINGS = {
+  collect: 'Copies the streams with the prefix',
   live_max_events: 'Live log: most events',
   live_max_age: 'Live log: greatest age',
   live_max_bytes: 'Live log: greatest size',
@@ -32,7 +33,7 @@ const MEANINGS = {
   ignore_idle: 'Nor groups idle for',
 };
 const CHOICES = { late: ['rescue', 'refuse'], roll: ['daily', 'hourly'], hold: ['true', 'false'], respect_groups: ['all', 'none'] };
-const FIXED = ['stripes', 'spread', 'roll', 'content_type'];
+const FIXED = ['collect', 'stripes', 'spread', 'roll', 'content_type'];
 const OF_ADOPTION = ['hold', 'respect_groups', 'ignore_groups', 'ignore_idle'];
 
 /**

@@ -5,10 +5,12 @@ import { AppendForm } from './append.js';
 import { json, streamPath } from './api.js';
 import { audited, total } from './audit.js';
 import { Chart } from './chart.js';
+import { collectionFacts } from './collection.js';
 import { OpenEvent } from './event.js';
 import { bytes, count, duration, events, rate, timeOf } from './format.js';
 import { Groups } from './groups.js';
 import { Life } from './life.js';
+import { Newest } from './newest.js';
 import { changed, go, within } from './place.js';
 import { Poll } from './poll.js';
 import { Rates } from './rates.js';
@@ -18,6 +20,9 @@ import { axis, legend, scaleFor, tide } from './tide.js';
 import { trail } from './tree.js';
 
 const AUDIT_MS = 10e3;
+/** Least height of the list of events with its controls, and the space below it. */
+const READER_PX_MIN = 300;
+const MARGIN_PX = 12;
 
 export class StreamScreen {
   #stream = null;
@@ -25,6 +30,8 @@ export class StreamScreen {
   #rates = new Rates();
   #life = new Life();
   #opened = null;
+  #newest = new Newest();
+  #listFits = true;
 
   constructor(draw, { stream }) {
     this.name = stream;
@@ -69,12 +76,22 @@ export class StreamScreen {
       this.reader.appended = this.#stream.seam.appended;
     }
     await this.#life.load(this.#stream);
+    await this.#newest.load(this.#listFits ? [] : [{ stream: this.name, tail: this.#stream.seam.tail }]);
+  }
+
+  /** The newest event is at the list's end, so the list ends within the window. Without room for that, the event gets a line on top. */
+  drawn() {
+    const list = this.reader.rows.element;
+    const reader = list.parentElement;
+    const room = Math.floor(innerHeight - reader.getBoundingClientRect().top - scrollY - MARGIN_PX);
+    reader.style.setProperty('--room', room >= READER_PX_MIN ? `${room}px` : null);
+    this.#listFits = list.getBoundingClientRect().bottom + scrollY <= innerHeight;
   }
 
   view() {
     const panel = this.#panel();
     // An append also creates a stream that wasn't found.
-    const appendable = this.#stream ? !this.#stream.adopted && !this.#stream.finished : this.poll.failure !== null;
+    const appendable = this.#stream ? !this.#stream.adopted && !this.#stream.finished && !this.#stream.collecting : this.poll.failure !== null;
     return html`
       <div class="head">
         <h1>${trail(this.name)}</h1>
@@ -93,7 +110,7 @@ export class StreamScreen {
   #panel() {
     const { panel, as } = this.place;
     return this.#opened
-      ? this.#opened.view(as)
+      ? this.#opened.view(as, Boolean(this.#stream?.collecting))
       : panel === 'append'
         ? this.append.view(this.#stream?.adopted)
         : panel === 'settings'
@@ -115,6 +132,8 @@ export class StreamScreen {
         ${seam.fold_lag_ms > 0 ? html`<span>fold lag <b>${duration(seam.fold_lag_ms)}</b></span>` : nothing}
         ${this.#audit ? html`<span class="audit">${audited(this.#audit)}</span>` : nothing}
       </p>
+      ${this.#listFits ? nothing : this.#newest.view({ stream: this.name })}
+      ${collectionFacts(this.#stream)}
       ${this.#life.view(this.#stream)}
       ${warning ? html`<p class="trouble">${warning}</p>` : nothing}
       ${seam.last_fold.outcome === 'failed' ? html`<p class="trouble">The last fold failed: ${seam.last_fold.reason}</p>` : nothing}

@@ -3,10 +3,12 @@
 import { html, nothing } from '../lit-html/lit-html.js';
 import { ask, json, streamPath, url } from './api.js';
 import { count, duration, events, rate } from './format.js';
+import { Newest } from './newest.js';
 import { pager } from './pager.js';
 import { changed, go, link, replace } from './place.js';
 import { Poll } from './poll.js';
 import { Rates } from './rates.js';
+import { FolderSizes } from './sizes.js';
 import { axis, legend, scaleFor, tide } from './tide.js';
 import { folderRow, shortName, trail } from './tree.js';
 import { troubleMark } from './trouble.js';
@@ -16,12 +18,18 @@ const PAGE = 100;
 export class StreamsScreen {
   #page = null;
   #rates = new Rates();
+  #newest = new Newest();
+  #sizes = new FolderSizes();
   #creating = false;
   #refused = null;
 
   constructor(draw) {
     this.draw = draw;
     this.poll = null;
+    this.details = [
+      new Poll(1000, () => this.#newest.load(this.#page?.streams ?? []), draw),
+      new Poll(1000, () => this.#sizes.load([this.#page?.prefix, ...this.#page?.prefixes ?? []].filter(Boolean)), draw),
+    ];
   }
 
   go({ filter = '', from = '', prefix = '', create }) {
@@ -36,6 +44,7 @@ export class StreamsScreen {
 
   close() {
     this.poll.close();
+    this.details.forEach(poll => poll.close());
   }
 
   /** A filter looks into all folders below. */
@@ -45,7 +54,9 @@ export class StreamsScreen {
     const page = await json(`v1/streams?${query}`);
     if (filter === this.filter && from === this.from && prefix === this.prefix) {
       page.streams.filter(stream => !stream.missing_members).forEach(stream => this.#rates.note(stream.stream, stream.appended));
+      const isNew = this.#page?.prefix !== prefix;
       this.#page = { prefixes: [], ...page, prefix };
+      this.details.forEach(poll => isNew && poll.now());
     }
   }
 
@@ -54,6 +65,7 @@ export class StreamsScreen {
     return html`
       <div class="head">
         <h1>${this.prefix ? trail(this.prefix) : 'Streams'}</h1>
+        ${this.prefix ? html`<span class="size">${this.#sizes.of(this.prefix)}</span>` : nothing}
         <input
           type="search" class="filter" placeholder="Filter by name" aria-label="Filter by name" .value=${this.filter}
           @input=${event => replace(changed({ filter: event.target.value, from: '' }))}>
@@ -82,7 +94,7 @@ export class StreamsScreen {
           </tr>
         </thead>
         <tbody role="rowgroup">
-          ${this.#page.prefixes.map(folder => folderRow(folder, this.#page.prefix))}
+          ${this.#page.prefixes.map(folder => folderRow(folder, this.#page.prefix, this.#sizes.of(folder)))}
           ${streams.map(stream => this.#row(stream, scale))}
         </tbody>
       </table>
@@ -93,12 +105,12 @@ export class StreamsScreen {
     const there = link({ stream: stream.stream });
     const pick = ms => go(link({ stream: stream.stream, from: Math.round(ms) }));
     return html`<tr role="row">
-      <th role="rowheader"><a href=${there} title=${stream.stream}>${shortName(stream.stream, this.#page.prefix)}</a>${troubleMark(name => name === stream.stream)}${stream.adopted ? adopted(stream.adopted) : nothing}${stream.spread ? spread(stream) : nothing}${stream.finished ? html`<small>finished</small>` : nothing}</th>
+      <th role="rowheader"><a href=${there} title=${stream.stream}>${shortName(stream.stream, this.#page.prefix)}</a>${troubleMark(name => name === stream.stream)}${stream.adopted ? adopted(stream.adopted) : nothing}${stream.spread ? spread(stream) : nothing}${stream.collect === undefined ? nothing : html`<small>collects ${stream.collect || 'all streams'}</small>`}${stream.finished ? html`<small>finished</small>` : nothing}</th>
       ${
         stream.unavailable
           ? html`<td role="cell" class="sea trouble" colspan="4">${stream.unavailable}</td>`
           : html`
-            <td role="cell" class="sea">${tide(stream, scale, { flow: this.#rates.flow(stream.stream), pick })}</td>
+            <td role="cell" class="sea">${tide(stream, scale, { flow: this.#rates.flow(stream.stream), pick })}${this.#newest.view(stream)}</td>
             <td role="cell" class="number ${this.#rates.of(stream.stream) > 0 ? '' : 'quiet'}">${rate(this.#rates.of(stream.stream))}</td>
             <td role="cell" class="number">${count(stream.appended)}</td>
             <td role="cell" class="number">${stream.fold_lag_ms > 0 ? duration(stream.fold_lag_ms) : '–'}</td>

@@ -27,11 +27,12 @@ export const shortName = (name, prefix) => (name.slice(prefix.length).trim() ? n
 /**
  * @param {string} folder
  * @param {string} prefix the folder above
+ * @param {string} size
  */
-export function folderRow(folder, prefix) {
+export function folderRow(folder, prefix, size) {
   return html`<tr role="row" class="folder">
     <th role="rowheader" colspan="5">
-      <a href=${link({ prefix: folder })} title=${folder}>${shortName(folder, prefix)}</a>${troubleMark(stream => stream.startsWith(folder))}
+      <a href=${link({ prefix: folder })} title=${folder}>${shortName(folder, prefix)}</a><span class="size">${size}</span>${troubleMark(stream => stream.startsWith(folder))}
     </th>
   </tr>`;
 }

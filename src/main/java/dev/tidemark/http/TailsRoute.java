@@ -14,6 +14,7 @@ import dev.tidemark.read.ManyTails;
 import dev.tidemark.read.TailAnswer;
 import dev.tidemark.read.TailEntry;
 import dev.tidemark.read.View;
+import dev.tidemark.runtime.EventLoop;
 import dev.tidemark.runtime.VertxLoops;
 import io.vertx.core.Vertx;
 import java.util.HashMap;
@@ -29,7 +30,7 @@ final class TailsRoute {
     static final String PATH = "/v1/tails";
 
     private static final List<String> OF_NAMES = List.of("n", "view", "after", "limit");
-    private static final List<String> OF_PREFIX = List.of("n", "view", "after", "limit", "prefix");
+    private static final List<String> OF_PREFIX = List.of("n", "view", "after", "limit", "prefix", "count");
     private static final int CURSOR_LENGTH_MAX = 2_048;
 
     private final Exchange exchange;
@@ -41,6 +42,9 @@ final class TailsRoute {
     private final View view;
     private final int limit;
     private final Map<StreamName, String> cursors = new HashMap<>();
+    private final EventLoop loop = VertxLoops.of(Objects.requireNonNull(Vertx.currentContext()));
+    private final boolean counts;
+    private @Nullable Long count;
 
     TailsRoute(Exchange exchange, Backend backend, Limits limits) {
         this.exchange = exchange;
@@ -53,6 +57,7 @@ final class TailsRoute {
         Parameters parameters = Parameters.of(exchange.target.query(), exchange.onlyReads() ? OF_PREFIX : OF_NAMES);
         range = NameRange.of(parameters);
         n = (int) parameters.number("n", Limits.TAIL_DEFAULT, 0, ManyTails.N_MAX);
+        counts = exchange.onlyReads() && parameters.flag("count", false);
         view = parameters.view();
         limit = (int) parameters.number("limit", ManyReads.STREAMS_MAX, 1, ManyReads.STREAMS_MAX);
     }
@@ -61,7 +66,7 @@ final class TailsRoute {
         if (exchange.onlyReads()) {
             exchange.on(
                     backend.manyReads().names().list(range.within(caller.readable()), range.after(), limit + 1),
-                    this::read);
+                    this::countAndRead);
         } else {
             StreamsBody.collect(exchange, List.of("streams", "cursors"), body -> read(named(body)));
         }
@@ -93,6 +98,17 @@ final class TailsRoute {
         return new ManyReads.Listed(List.copyOf(names.tailSet(range.after(), false)), List.of());
     }
 
+    private void countAndRead(ManyReads.Listed listed) {
+        if (!counts || !listed.missingShards().isEmpty()) {
+            read(listed);
+            return;
+        }
+        exchange.on(backend.manyReads().names().count(range.within(caller.readable()), loop), all -> {
+            count = all;
+            read(listed);
+        });
+    }
+
     private void read(ManyReads.Listed listed) {
         List<StreamName> names =
                 listed.names().stream().limit(limit).map(StreamName::new).toList();
@@ -101,7 +117,7 @@ final class TailsRoute {
                 backend.reads(),
                 new ManyTails.Query(names, cursors, n, view, bytesMax, caller::mayRead),
                 exchange.peer.intake.clients(),
-                VertxLoops.of(Objects.requireNonNull(Vertx.currentContext())));
+                loop);
         exchange.on(tails.read(), page -> respond(page, listed));
     }
 
@@ -121,6 +137,9 @@ final class TailsRoute {
         json.ascii("],\"complete\":").bool(isComplete);
         if (!listed.missingShards().isEmpty()) {
             json.ascii(",\"missing_shards\":").value(listed.missingShards());
+        }
+        if (count != null) {
+            json.ascii(",\"count\":").number(count);
         }
         json.ascii(",\"next\":")
                 .value(hasMore ? page.get(page.size() - 1).name().value() : null);

@@ -1,7 +1,9 @@
 package dev.tidemark.read;
 
+import dev.tidemark.runtime.EventLoop;
 import dev.tidemark.stream.Streams;
 import io.vertx.core.Future;
+import io.vertx.core.Promise;
 import java.util.List;
 import java.util.function.BooleanSupplier;
 
@@ -15,9 +17,34 @@ public record ManyReads(Names names, long idleMs, BooleanSupplier hasRoomToFollo
     /** Most streams of a page of tails, and of a connection. */
     public static final int STREAMS_MAX = 1_000;
 
+    private static final int COUNTED_AT_ONCE = 2_000;
+
     /** Like {@link StreamNames#list}, but goes on without the shards that don't respond. */
     public interface Names {
         Future<Listed> list(List<String> prefixes, String after, int limit);
+
+        /** Counts the names page by page, so that other work has its turns. */
+        default Future<Long> count(List<String> prefixes, EventLoop loop) {
+            Promise<Long> total = Promise.promise();
+            countOn(prefixes, "", 0, loop, total);
+            return total.future();
+        }
+
+        private void countOn(List<String> prefixes, String after, long before, EventLoop loop, Promise<Long> total) {
+            list(prefixes, after, COUNTED_AT_ONCE)
+                    .map(Listed::names)
+                    .onFailure(total::fail)
+                    .onSuccess(page -> {
+                        if (page.size() < COUNTED_AT_ONCE) {
+                            total.complete(before + page.size());
+                        } else {
+                            loop.schedule(
+                                    1,
+                                    () -> countOn(
+                                            prefixes, page.get(page.size() - 1), before + page.size(), loop, total));
+                        }
+                    });
+        }
     }
 
     public record Listed(List<String> names, List<Integer> missingShards) {}

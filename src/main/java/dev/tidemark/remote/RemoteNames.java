@@ -42,6 +42,27 @@ public final class RemoteNames implements StreamNames {
                         .toList());
     }
 
+    /** The names for reads of many streams. Each shard's are counted by themselves. */
+    public ManyReads.Names forManyReads(EventLoop.Current loops) {
+        return new ManyReads.Names() {
+            @Override
+            public Future<ManyReads.Listed> list(List<String> prefixes, String after, int limit) {
+                return listReachable(prefixes, after, limit, loops.loop());
+            }
+
+            @Override
+            public Future<Long> count(List<String> prefixes, EventLoop loop) {
+                return fromEach(shard -> namesOf(shard).count(prefixes, loop))
+                        .map(counts -> counts.stream().reduce(0L, Long::sum));
+            }
+        };
+    }
+
+    private static ManyReads.Names namesOf(ShardReads shard) {
+        return (prefixes, after, limit) ->
+                shard.names(prefixes, after, limit).map(names -> new ManyReads.Listed(names, List.of()));
+    }
+
     /** See {@link ManyReads.Names}. */
     public Future<ManyReads.Listed> listReachable(List<String> prefixes, String after, int limit, EventLoop loop) {
         List<Future<List<String>>> pages = IntStream.range(0, shards.count())

@@ -248,7 +248,7 @@ public final class ClusterNode {
                         many,
                         new CollectedReads(reads, loops),
                         new ManyReads(
-                                (prefixes, after, limit) -> names.listReachable(prefixes, after, limit, loops.loop()),
+                                names.forManyReads(loops),
                                 configuration.get(ConfigurationKey.MEMORY_IDLE_AFTER),
                                 streams::hasRoomToFollow),
                         reads,

@@ -112,6 +112,32 @@ class ConsoleIT {
     }
 
     @Test
+    void aFolderShowsItsFleetAndACopyItsSource() throws Exception {
+        append("fleet/a", 0, BATCH);
+        append("fleet/b", 0, 1);
+        page.resize(1_366, 768);
+        open("#prefix=fleet");
+        page.awaits("document.querySelector('.folder .size')?.innerText === '2 streams'");
+        page.click(".folder a");
+        page.awaitText("{\"n\":49,\"big\":" + BIG + "}");
+        page.awaitText(" ago");
+        page.click("[title='fleet/a']");
+        page.awaits("document.querySelector('.overview .tide') && seen.at(-1) === 49");
+        page.awaits("document.querySelector('.events').lastElementChild.getBoundingClientRect().bottom <= innerHeight");
+        page.resize(1_366, 400);
+        page.awaits("document.querySelector('.latest')?.innerText.includes('\"n\":49')");
+        page.resize(1_366, 768);
+
+        assertEquals(
+                201, SERVER.api().put("all of b", "{\"collect\":\"fleet/b\"}").status());
+        open("#stream=all+of+b");
+        page.awaitText("Collects fleet/b");
+        page.awaits("document.querySelector('.events time')");
+        page.value("document.querySelector('.events time').click()");
+        page.awaits("document.querySelector('.source a')?.hash.startsWith('#stream=fleet%2Fb&event=EVT')");
+    }
+
+    @Test
     void theFiguresOfShardsAreAddedUpAndMissingShardsAreTold() {
         open("");
         page.awaitText("Streams");

@@ -34,6 +34,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /** A real server with fakes behind it. {@link #close} checks that no event loop stood still for long. */
@@ -62,6 +63,7 @@ final class EdgeFixture implements AutoCloseable {
     final SettableShards shards = new SettableShards();
     final SettableShards ownerShards = new SettableShards();
     private final String deployment;
+    private final Function<Vertx, AccessControl> access;
 
     final FoldRequests folds = name -> reads.streams.containsKey(name.value())
             ? Future.succeededFuture(
@@ -84,6 +86,16 @@ final class EdgeFixture implements AutoCloseable {
 
     /** @param forwards true if clients reach a node that forwards to a second edge */
     EdgeFixture(HttpOptions options, long bodiesBytesMax, int connectionsMax, boolean forwards) {
+        this(options, bodiesBytesMax, connectionsMax, forwards, own -> AccessControl.open(own, Clock.system()));
+    }
+
+    EdgeFixture(
+            HttpOptions options,
+            long bodiesBytesMax,
+            int connectionsMax,
+            boolean forwards,
+            Function<Vertx, AccessControl> access) {
+        this.access = access;
         vertx = Vertx.vertx(new VertxOptions()
                 .setEventLoopPoolSize(2)
                 .setBlockedThreadCheckInterval(100)
@@ -133,7 +145,7 @@ final class EdgeFixture implements AutoCloseable {
                 options,
                 new BodyMemory(bodiesBytesMax, Clock.system()),
                 new Connections(connectionsMax, memory()),
-                AccessControl.open(vertx, Clock.system()),
+                access.apply(vertx),
                 new ClientLimits(1_000, ClientLimits.NONE, Clock.system()),
                 Clock.system());
     }

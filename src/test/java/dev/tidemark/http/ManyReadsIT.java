@@ -147,6 +147,7 @@ class ManyReadsIT {
 
     @Test
     void aTokenLearnsNothingOfOtherStreams() throws IOException {
+        assertEquals(2, ask(ofA, "/v1/tails?limit=1&count=true", null).json().getInteger("count"));
         JsonObject page = ask(ofA, "/v1/tails?limit=2", null).json();
         assertEquals(2, entries(page).size());
         assertNull(page.getValue("next"));

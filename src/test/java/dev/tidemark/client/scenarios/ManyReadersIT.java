@@ -64,6 +64,11 @@ class ManyReadersIT {
     @Test
     void tailsHaveEachStreamWithItsUnreadCountOrItsProblem() {
         append(List.of(event("t/b", "1"), event("t/b", "2"), event("t/a", "]}")));
+        var counted =
+                site.api().request("/v1/tails?prefix=t/&limit=1&count=true").header("Authorization", "Bearer " + token);
+        Waiting.await()
+                .untilAsserted(
+                        () -> assertEquals(2, site.api().send(counted).json().getInteger("count")));
         JsonObject cursors = JsonObject.of("t/b", "earliest");
         JsonArray expected = new JsonArray();
         // More than a request takes.

@@ -15,7 +15,8 @@ import java.util.regex.Pattern;
 
 /** Quiet streams and small machines: first tails, first appends, memory and overload. Each row is measured by itself. */
 record QuietRun(CompareOptions options) {
-    static final List<String> ROWS = List.of("idle", "live", "open", "memory", "small", "overload", "fleet");
+    static final List<String> ROWS =
+            List.of("idle", "live", "open", "memory", "small", "overload", "fleet", "tails", "follows");
 
     private static final int WRITERS = 64;
     private static final int BATCH = 100;
@@ -26,6 +27,9 @@ record QuietRun(CompareOptions options) {
             case "idle" -> "## First tails of idle streams\n\n" + head + new FirstTails(options, true).run(builds());
             case "live" ->
                 "## First tails of streams in Redis\n\n" + head + new FirstTails(options, false).run(builds());
+            case "tails" -> "## Tails of many streams\n\n" + head + new ManyStreamReads(options).tails(builds());
+            case "follows" ->
+                "## Many streams on one connection\n\n" + head + new ManyStreamReads(options).follows(builds());
             case "open" -> "## The first append after a restart\n\n" + head + new FirstAppends(options).run(builds());
             case "memory" -> "## Memory without readers\n\n" + head + writes(UnaryOperator.identity(), true);
             case "small" -> "## A heap of 512 MiB\n\n" + head + writes(start -> start.withJvm("-Xmx512m"), false);

@@ -11,6 +11,7 @@ import java.nio.channels.SelectionKey;
 import java.nio.channels.Selector;
 import java.nio.channels.SocketChannel;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
@@ -28,7 +29,7 @@ public final class Subscribers implements AutoCloseable {
      * What a subscriber says and hears.
      *
      * @param path of the upgrade
-     * @param first a text to be sent after the upgrade; empty for none
+     * @param first texts to be sent after the upgrade, with NUL between them; empty for none
      * @param message each message has it once
      * @param hop so many bytes after it hold no other message
      * @param greeting with it the server says that the subscription is there
@@ -73,16 +74,32 @@ public final class Subscribers implements AutoCloseable {
 
     /** Connects them and waits until all subscriptions are there. */
     public static Subscribers open(int port, int count, Talk talk) throws IOException, InterruptedException {
+        Subscribers subscribers = stalled(port, Collections.nCopies(count, talk));
+        subscribers.start();
+        return subscribers;
+    }
+
+    /** Connects one for each talk. They read nothing until {@link #start}. */
+    public static Subscribers stalled(int port, List<Talk> talks) throws IOException {
         Subscribers subscribers = new Subscribers(Selector.open());
         try {
-            for (int i = 0; i < count; i++) {
+            for (Talk talk : talks) {
                 subscribers.connect(port, talk);
             }
-            subscribers.reader.start();
-            subscribers.await(() -> subscribers.greeted == count, "subscribe");
             return subscribers;
-        } catch (IOException | InterruptedException e) {
+        } catch (IOException e) {
             subscribers.close();
+            throw e;
+        }
+    }
+
+    /** Begins to read, and waits until each connection has a subscription. */
+    public void start() throws IOException, InterruptedException {
+        try {
+            reader.start();
+            await(() -> greeted == connections.size(), "subscribe");
+        } catch (IOException | InterruptedException e) {
+            close();
             throw e;
         }
     }
@@ -98,7 +115,9 @@ public final class Subscribers implements AutoCloseable {
             connection.received += connection.read(read);
         }
         if (!talk.first().isEmpty()) {
-            write(channel, ByteBuffer.wrap(WebSocketRequests.text(talk.first())));
+            for (String text : talk.first().split("\0", -1)) {
+                write(channel, ByteBuffer.wrap(WebSocketRequests.text(text)));
+            }
         }
         greeted += connection.in.isGreeted() ? 1 : 0;
         SelectableChannel unused = channel.configureBlocking(false);
