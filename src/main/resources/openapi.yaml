@@ -418,6 +418,34 @@ paths:
               schema: {$ref: '#/components/schemas/Problem'}
         '503': {$ref: '#/components/responses/Unavailable'}
         default: {$ref: '#/components/responses/Refused'}
+    delete:
+      operationId: eraseBefore
+      tags: [events]
+      summary: Erase the events before an id or a time
+      description: Takes exactly one bound, and erases the events that a read with it returns. Needs `manage`.
+      parameters:
+        - name: before
+          in: query
+          description: An event id or a cursor, exclusive.
+          schema: {type: string, minLength: 1}
+        - name: to
+          in: query
+          description: A time, exclusive.
+          schema: {type: string, minLength: 1}
+      responses:
+        '200':
+          description: No later read gets the payloads.
+          content:
+            application/json:
+              schema: {$ref: '#/components/schemas/Erased'}
+        '400': {$ref: '#/components/responses/Problem'}
+        '401': {$ref: '#/components/responses/Problem'}
+        '403': {$ref: '#/components/responses/Problem'}
+        '404': {$ref: '#/components/responses/Problem'}
+        '409': {$ref: '#/components/responses/Problem'}
+        '410': {$ref: '#/components/responses/Gone'}
+        '503': {$ref: '#/components/responses/Unavailable'}
+        default: {$ref: '#/components/responses/Refused'}
 
   /v1/events:
     post:
@@ -546,6 +574,25 @@ paths:
         '400': {$ref: '#/components/responses/Problem'}
         '401': {$ref: '#/components/responses/Problem'}
         '404': {$ref: '#/components/responses/Problem'}
+        '410': {$ref: '#/components/responses/Gone'}
+        '503': {$ref: '#/components/responses/Unavailable'}
+        default: {$ref: '#/components/responses/Refused'}
+    delete:
+      operationId: erase
+      tags: [events]
+      summary: Erase one event
+      description: Leaves a blank with the same id. Needs `manage`.
+      responses:
+        '200':
+          description: No later read gets the payloads.
+          content:
+            application/json:
+              schema: {$ref: '#/components/schemas/Erased'}
+        '400': {$ref: '#/components/responses/Problem'}
+        '401': {$ref: '#/components/responses/Problem'}
+        '403': {$ref: '#/components/responses/Problem'}
+        '404': {$ref: '#/components/responses/Problem'}
+        '409': {$ref: '#/components/responses/Problem'}
         '410': {$ref: '#/components/responses/Gone'}
         '503': {$ref: '#/components/responses/Unavailable'}
         default: {$ref: '#/components/responses/Refused'}
@@ -1723,6 +1770,10 @@ components:
           description: The event is the stream's finish, its last one. Its `data` has the `reason`.
           type: boolean
           not: {const: false}
+        erased:
+          description: This is the blank of an erased event.
+          type: boolean
+          not: {const: false}
         late:
           description: The event came after its time was final, and has the id of its arrival.
           type: boolean
@@ -2173,6 +2224,10 @@ components:
           format: int64
         settings: {$ref: '#/components/schemas/Settings'}
         seam: {$ref: '#/components/schemas/Seam'}
+        erased_through:
+          description: The last of the erased old events.
+          $ref: '#/components/schemas/EventIdOrNull'
+        erasing: {type: boolean, description: Files may still have erased payloads.}
         collecting:
           description: Only there in a collection.
           type: object
@@ -2251,6 +2306,18 @@ components:
               pending_ms: {type: integer, format: int64, minimum: 0, description: Time since the oldest of these was delivered.}
               behind: {type: integer, format: int64, minimum: 0, description: Entries that weren't delivered yet. Missing if nobody knows.}
 
+    Erased:
+      type: object
+      required: [stream, erased_through, erasing]
+      additionalProperties: false
+      properties:
+        stream: {type: string}
+        erased_through:
+          description: The last of the erased old events.
+          $ref: '#/components/schemas/EventIdOrNull'
+        erasing: {type: boolean, description: Files may still have erased payloads.}
+        hint: {type: string, description: Names the collections that keep copies.}
+
     Settings:
       description: The settings that hold for the stream, defaults included.
       type: object
@@ -2277,6 +2344,7 @@ components:
         expire_from: {type: string, enum: [use], description: Only there if set.}
         expire_at: {type: string, description: Only there if set.}
         content_type: {type: string, description: Only there if set.}
+        event_max_age: {type: string, description: Only there if set.}
         collect: {type: string, description: Only there in a collection.}
         spread: {type: integer, format: int64, description: Only there in a spread stream.}
 
@@ -2305,6 +2373,7 @@ components:
         expire_from: {type: [string, 'null'], description: 'With `use`, reads at /v1/stream/ renew `expire_after` too.', examples: [append, use]}
         expire_at: {type: [string, 'null'], description: The server deletes the stream at this time., examples: [none, '2999-01-31T12:00:00Z']}
         content_type: {type: [string, 'null'], description: The type in which /v1/stream/ serves the stream. Only at creation., examples: [none, application/json]}
+        event_max_age: {type: [string, 'null'], description: The server erases older events., examples: [none, 30d]}
         collect: {type: [string, 'null'], description: The server copies all streams with this prefix into the stream. Only at creation. Needs `admin`., examples: [orders/]}
         adopt:
           description: Takes in a Redis stream that other programs write. The source may be left out if there is only one; the key if it is the name.

@@ -1,6 +1,7 @@
 package dev.tidemark.archive;
 
 import dev.tidemark.archive.format.ArchiveTotals;
+import dev.tidemark.archive.format.Blanking;
 import dev.tidemark.archive.format.Excerpt;
 import dev.tidemark.archive.format.ExcerptCodec;
 import dev.tidemark.archive.format.ProducerBounds;
@@ -16,6 +17,7 @@ import dev.tidemark.archive.store.ReaderLease;
 import dev.tidemark.archive.store.Recovery;
 import dev.tidemark.catalog.RecordText;
 import dev.tidemark.catalog.StreamRecord;
+import dev.tidemark.event.Erasure;
 import dev.tidemark.event.StoredRequest;
 import dev.tidemark.event.id.Position;
 import dev.tidemark.event.id.StreamId;
@@ -79,6 +81,7 @@ public final class ArchiveCopy {
     private Position last;
     private Position through = Position.MAX;
     private boolean keepsBlocks = true;
+    private Erasure erasure = Erasure.NONE;
     /** Gives the highest id of a copy for its first one. */
     private UnaryOperator<Position> ends;
     /** The last event of the copy that this one continues or replaces; null if there is none. */
@@ -119,6 +122,11 @@ public final class ArchiveCopy {
         keepsBlocks = false;
     }
 
+    /** Gives blanks for erased events from now on. */
+    public void blank(Erasure erased) {
+        erasure = erased;
+    }
+
     /** The content of the stream's {@code stream.json}. */
     public String record() throws IOException {
         return RecordText.file(archive.record());
@@ -136,7 +144,8 @@ public final class ArchiveCopy {
             totals = taken.totals;
             last = taken.last;
         }
-        return new Part(taken.whole(), taken.wholeCount, taken.first, taken.last, taken.blockBytes);
+        return new Part(
+                Blanking.of(taken.whole(), erasure), taken.wholeCount, taken.first, taken.last, taken.blockBytes);
     }
 
     private Taken take(ReaderLease lease, int bytes) {
@@ -250,6 +259,26 @@ public final class ArchiveCopy {
     public String end() {
         ArchiveTotals end = totals;
         return CleanClose.line(end == null ? new ArchiveTotals() : end);
+    }
+
+    /** The excerpts of a part, with blanks for erased events. */
+    public static byte[] blanked(byte[] part, Erasure erasure) {
+        return Blanking.of(part, erasure);
+    }
+
+    /** The number of all events up to one, from a part that has it. */
+    public static long eventsThrough(Position event, byte[] part) {
+        ArchiveTotals before = new ArchiveTotals();
+        Excerpt excerpt = new Excerpt();
+        for (int at = 0; at < part.length; ) {
+            at = excerpt.load(part, at);
+            excerpt.eachPart(one -> {
+                if (one.compareKey(event) <= 0) {
+                    before.read(one, 0);
+                }
+            });
+        }
+        return before.events;
     }
 
     /** Number of events that an archive had recorded as lost, from its {@link #end}. */

@@ -1,5 +1,6 @@
 package dev.tidemark.archive;
 
+import dev.tidemark.event.Erasure;
 import dev.tidemark.event.filter.Sieve;
 import dev.tidemark.event.id.Gap;
 import dev.tidemark.event.id.Position;
@@ -116,6 +117,16 @@ public interface ArchiveReader {
      */
     default @Nullable Supplier<byte[]> copiedSegment(Position after) {
         return null;
+    }
+
+    /** The same as {@link #copiedSegment}, with blanks for erased events. */
+    default @Nullable Supplier<byte[]> copiedBlankedSegment(Position after, Erasure erasure) {
+        return null;
+    }
+
+    /** The number of events that were ever archived up to one that is still there. Blocks. */
+    default long eventsThrough(Position event) {
+        return ArchiveCopy.eventsThrough(event, copy(event.previous()).next(1).excerpts());
     }
 
     /** The same as {@link #copiedSegment}, with each event of a block as an excerpt of its own. */

@@ -331,7 +331,7 @@ public final class ArchiveRebuild implements AutoCloseable {
 
     private void flush() {
         if (!events.isEmpty()) {
-            archive.append(List.of(events.seal().slice()));
+            archive.append(record.erasure().forArchive(List.of(events.seal().slice())));
             events = builder();
             written = true;
         }

@@ -1,5 +1,6 @@
 package dev.tidemark.backend;
 
+import dev.tidemark.erase.Erasures;
 import dev.tidemark.event.id.Problem;
 import dev.tidemark.event.id.StreamName;
 import dev.tidemark.group.GroupOverview;
@@ -27,6 +28,7 @@ public record Backend(
         Reads reads,
         ManyReads manyReads,
         FoldRequests folds,
+        Erasures erasures,
         Groups groups,
         GroupOverview groupOverview,
         Health health,

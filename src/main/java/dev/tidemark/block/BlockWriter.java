@@ -3,6 +3,7 @@ package dev.tidemark.block;
 import dev.tidemark.event.ContentType;
 import dev.tidemark.event.Event;
 import dev.tidemark.event.EventExtras;
+import dev.tidemark.event.ReservedType;
 import dev.tidemark.event.chunk.Chunk;
 import dev.tidemark.event.id.Position;
 import java.nio.ByteBuffer;
@@ -58,9 +59,10 @@ public final class BlockWriter implements AutoCloseable {
 
     /** An upper bound of the bytes that an event takes in an inflated block. */
     private static long bytesMax(int payloadLength, String type, @Nullable EventExtras extras) {
+        // A blank fits into what the numbers of a minted event leave unused. So a block has room for the blanks of its
+        // events.
         return (long) ROW_BYTES_MAX
-                + payloadLength
-                + type.length()
+                + (ReservedType.isErased(type) ? 0 : payloadLength + type.length())
                 + (extras == null ? 0 : ExtrasBytes.bytesMax(extras));
     }
 

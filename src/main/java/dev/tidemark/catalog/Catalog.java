@@ -1,5 +1,6 @@
 package dev.tidemark.catalog;
 
+import dev.tidemark.event.Erasure;
 import dev.tidemark.event.StoredFormat;
 import dev.tidemark.event.id.Generation;
 import dev.tidemark.event.id.Problem;
@@ -144,7 +145,8 @@ public final class Catalog {
                 null,
                 lastLoss,
                 0,
-                List.of()));
+                List.of(),
+                Erasure.NONE));
     }
 
     private CatalogEntry draft(
@@ -158,7 +160,19 @@ public final class Catalog {
         Map<Setting, Object> chosen = rules.ofNew(id, wanted, byName);
         return new CatalogEntry(
                 new StreamRecord(
-                        id, chosen, clock.wallMs(), false, adoption, 0, null, membership, null, lastLoss, 0, List.of()),
+                        id,
+                        chosen,
+                        clock.wallMs(),
+                        false,
+                        adoption,
+                        0,
+                        null,
+                        membership,
+                        null,
+                        lastLoss,
+                        0,
+                        List.of(),
+                        Erasure.NONE),
                 rules.checked(id, chosen));
     }
 

@@ -1,5 +1,6 @@
 package dev.tidemark.catalog;
 
+import dev.tidemark.event.Erasure;
 import dev.tidemark.event.id.Generation;
 import dev.tidemark.event.id.Position;
 import dev.tidemark.event.id.Problem;
@@ -28,13 +29,14 @@ import org.jspecify.annotations.Nullable;
  * attributes   "settings":{"live_max_age":"1h","stripes":1,"roll":"daily"},"adopt":{…},"key_ends":{…},
  *              "member":{"index":0,"state":"live"},"life":{"from":1764440000123,"key_gone":0,"idle_from":1},"after_loss":1764430000456,
  *              "events_format":7,"losses":[{"stripe":0,"from":"…-0","through":"…-4","ordinal":4,"passed_over":true}],
- *              "revision":3
+ *              "erasure":{…},"revision":3
  * </pre>
  *
  * An attribute that is null, empty or 0 is left out.
  */
 public final class RecordText {
     private static final int FORMAT = 1;
+    private static final String ERASURE = "erasure";
 
     private RecordText() {}
 
@@ -94,6 +96,11 @@ public final class RecordText {
         return record(id.name().value(), json, settings(json));
     }
 
+    /** The erasures in any text of a record. Cheap if there are none. */
+    public static Erasure erasureIn(String text) {
+        return text.contains(ERASURE) ? ErasureText.of(new JsonObject(text).getJsonObject(ERASURE)) : Erasure.NONE;
+    }
+
     private static JsonObject withAttributes(JsonObject json, StreamRecord record) {
         JsonObject settings = new JsonObject();
         new TreeMap<>(record.settings())
@@ -133,6 +140,9 @@ public final class RecordText {
                     "losses",
                     new JsonArray(record.losses().stream().map(RecordText::json).toList()));
         }
+        if (!record.erasure().isEmpty()) {
+            json.put(ERASURE, ErasureText.json(record.erasure()));
+        }
         return record.revision() == 0 ? json : json.put("revision", record.revision());
     }
 
@@ -162,7 +172,8 @@ public final class RecordText {
                 json.getInteger("events_format", 0),
                 json.getJsonArray("losses", new JsonArray()).stream()
                         .map(RecordText::loss)
-                        .toList());
+                        .toList(),
+                ErasureText.of(json.getJsonObject(ERASURE)));
     }
 
     private static JsonObject json(StoredLoss loss) {

@@ -81,8 +81,8 @@ final class SettingRules {
         ruled.putAll(StreamRule.lifetimes(byName, stream.name()));
         ruled.keySet()
                 .removeIf(lifetime -> wanted.containsKey(lifetime)
-                        || !settings.allows(lifetime)
-                        || (lifetime == Setting.FINISH_AFTER_IDLE
+                        || (lifetime.isLifetime() && !settings.allows(lifetime))
+                        || (lifetime != Setting.EXPIRE_AFTER
                                 && stream.generation().isAdopted()));
         return merge(stream, own, ruled);
     }

@@ -1,5 +1,6 @@
 package dev.tidemark.catalog;
 
+import dev.tidemark.event.Erasure;
 import dev.tidemark.event.StoredFormat;
 import dev.tidemark.event.id.Generation;
 import dev.tidemark.event.id.Position;
@@ -50,7 +51,11 @@ public record StreamRecord(
         @Nullable Life life,
         long afterLoss,
         int eventsFormat,
-        List<StoredLoss> losses) {
+        List<StoredLoss> losses,
+        Erasure erasure) {
+    /** Most single erased events of a young stream, each of whose folds repeats the record. */
+    private static final int YOUNG_SINGLES_MAX = 64;
+
     public StreamRecord {
         settings = Map.copyOf(settings);
         losses = List.copyOf(losses);
@@ -92,7 +97,20 @@ public record StreamRecord(
             long revision,
             @Nullable KeyEnds keyEnds,
             @Nullable Membership membership) {
-        this(id, settings, createdMs, deleted, adoption, revision, keyEnds, membership, null, 0, 0, List.of());
+        this(
+                id,
+                settings,
+                createdMs,
+                deleted,
+                adoption,
+                revision,
+                keyEnds,
+                membership,
+                null,
+                0,
+                0,
+                List.of(),
+                Erasure.NONE);
     }
 
     /** A record that was never changed. */
@@ -124,7 +142,8 @@ public record StreamRecord(
                 next,
                 afterLoss,
                 eventsFormat,
-                losses);
+                losses,
+                erasure);
     }
 
     /** The next revision, with another life; this one if it is the same. */
@@ -143,7 +162,8 @@ public record StreamRecord(
                         next,
                         afterLoss,
                         eventsFormat,
-                        losses);
+                        losses,
+                        erasure);
     }
 
     /** The next revision, whose events may have a newer format; this one if they may already. */
@@ -162,7 +182,8 @@ public record StreamRecord(
                         life,
                         afterLoss,
                         format,
-                        losses);
+                        losses,
+                        erasure);
     }
 
     /** The next revision, with another loss of one stripe; this one if it has that loss. */
@@ -175,6 +196,26 @@ public record StreamRecord(
                         Stream.concat(others, Stream.of(loss))
                                 .sorted(Comparator.comparingInt(StoredLoss::stripe))
                                 .toList());
+    }
+
+    /** The next revision, with other erasures; this one if they are the same. */
+    public StreamRecord with(Erasure next) {
+        return next.equals(erasure)
+                ? this
+                : new StreamRecord(
+                        id,
+                        settings,
+                        createdMs,
+                        deleted,
+                        adoption,
+                        revision + 1,
+                        keyEnds,
+                        membership,
+                        life,
+                        afterLoss,
+                        eventsFormat,
+                        losses,
+                        next);
     }
 
     /** The same revision, as an older server would write it. */
@@ -195,7 +236,8 @@ public record StreamRecord(
                 life,
                 afterLoss,
                 eventsFormat,
-                next);
+                next,
+                erasure);
     }
 
     /** The newest loss of a stripe; null if it has had none. */
@@ -242,7 +284,8 @@ public record StreamRecord(
                         life,
                         afterLoss,
                         eventsFormat,
-                        losses);
+                        losses,
+                        erasure);
     }
 
     /** The next revision of a spread stream's head, in another state; this one if it has that state. */
@@ -262,7 +305,8 @@ public record StreamRecord(
                         life,
                         afterLoss,
                         eventsFormat,
-                        losses);
+                        losses,
+                        erasure);
     }
 
     /** The record of an adopted stream's history under another name. Nothing is adopted there any more. */
@@ -280,7 +324,8 @@ public record StreamRecord(
                 ended,
                 afterLoss,
                 eventsFormat,
-                losses);
+                losses,
+                erasure);
     }
 
     /** The record of the new, empty stream that takes an adopted stream's name. */
@@ -297,7 +342,8 @@ public record StreamRecord(
                 null,
                 lastLoss,
                 0,
-                List.of());
+                List.of(),
+                Erasure.NONE);
     }
 
     /** The record that takes this one's place when the stream is deleted. */
@@ -313,9 +359,11 @@ public record StreamRecord(
         return StreamSettings.DEFAULT.with(fixed);
     }
 
-    /** True for a collection and its checkpoints. They are never young, so that each owner knows them from its start. */
+    /** True for a collection and its checkpoints. They are never young, so that each owner knows them from its start. Also true for a large record. */
     public boolean staysDirect() {
-        return settings.containsKey(Setting.COLLECT) || id.name().isOfCheckpoints();
+        return settings.containsKey(Setting.COLLECT)
+                || id.name().isOfCheckpoints()
+                || erasure.singles().size() > YOUNG_SINGLES_MAX;
     }
 
     /** True for a member other than the head. Each attempt to create one has the same id, that of its head. */
@@ -339,6 +387,9 @@ public record StreamRecord(
         }
         if (id.name().isOfCheckpoints()) {
             return StoredFormat.COLLECTIONS;
+        }
+        if (!erasure.isEmpty()) {
+            return StoredFormat.ERASURES;
         }
         int least = life != null ? StoredFormat.LIFETIMES : id.name().isJournal() ? StoredFormat.GROUPS : 1;
         return settings.keySet().stream().mapToInt(StoredFormat::of).reduce(Math.max(least, eventsFormat), Math::max);

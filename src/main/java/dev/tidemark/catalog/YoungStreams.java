@@ -12,6 +12,7 @@ public interface YoungStreams {
     /**
      * A young stream as it is stored.
      *
+     * @param first its oldest event that wasn't pruned; {@link Position#ZERO} if there is none
      * @param last its newest archived event; {@link Position#ZERO} if there is none
      * @param finish null unless that event is its finish
      * @param isDoubted true if later events may be lost
@@ -21,6 +22,7 @@ public interface YoungStreams {
      */
     record Young(
             StreamRecord record,
+            Position first,
             Position last,
             @Nullable Finish finish,
             boolean isDoubted,

@@ -29,6 +29,7 @@ public final class EventJson {
     private static final byte[] BEFORE_TIME = ascii(",\"time\":");
     private static final byte[] BEFORE_TYPE = ascii(",\"content_type\":");
     private static final byte[] FINISH = ascii(",\"finish\":true");
+    private static final byte[] ERASED = ascii(",\"erased\":true");
     private static final byte[] LATE = ascii(",\"late\":true");
     private static final byte[] BEFORE_DATA = ascii(",\"data\":");
     private static final byte[] BEFORE_TEXT = ascii(",\"text\":");
@@ -92,6 +93,7 @@ public final class EventJson {
             String shown = ReservedType.shown(type);
             at = putString(ascii(shown), 0, shown.length(), target, put(BEFORE_TYPE, target, at));
             at = Finish.is(type) ? put(FINISH, target, at) : at;
+            at = ReservedType.isErased(type) ? put(ERASED, target, at) : at;
         }
         return late ? put(LATE, target, at) : at;
     }

@@ -8,10 +8,17 @@ public final class ReservedType {
     /** Stands in a collection for missing events of a source. */
     public static final String NOTICE = "application/vnd.tidemark.notice+json;notice";
 
+    /** Stands in the place of an erased event. */
+    public static final String ERASED = "application/vnd.tidemark.erased+json;erased";
+
     private ReservedType() {}
 
+    public static boolean isErased(String type) {
+        return type.length() == ERASED.length() && type.equals(ERASED);
+    }
+
     public static boolean is(String type) {
-        return Finish.is(type) || isNotice(type);
+        return Finish.is(type) || isNotice(type) || isErased(type);
     }
 
     public static boolean isNotice(String type) {

@@ -24,6 +24,8 @@ public final class StoredFormat {
             Setting.CONTENT_TYPE,
             9,
             Setting.COLLECT,
+            10,
+            Setting.EVENT_MAX_AGE,
             10);
 
     /** The format that brought packs in the live log, and blocks in the archive, the tier and backups. */
@@ -49,6 +51,9 @@ public final class StoredFormat {
 
     /** The format that brought collections. */
     public static final int COLLECTIONS = 10;
+
+    /** The format that brought erasures. */
+    public static final int ERASURES = 10;
 
     private StoredFormat() {}
 

@@ -350,7 +350,7 @@ class FoldCycle {
     private static void append(StreamFold fold, List<Slice> slices, Position through) {
         List<Slice> part = Slice.through(slices, through);
         if (!part.isEmpty()) {
-            fold.archive.append(part);
+            fold.archive.append(fold.stream.erasure().forArchive(part));
         }
     }
 
@@ -385,7 +385,9 @@ class FoldCycle {
 
     /** Trims the folded events that retention wants gone. */
     Future<Void> trim(StreamFold fold) {
-        TrimBounds.Bounds wanted = bounds.of(fold.stream.settings(), clock.wallMs());
+        TrimBounds.Bounds kept = bounds.of(fold.stream.settings(), clock.wallMs());
+        TrimBounds.Bounds wanted = new TrimBounds.Bounds(
+                kept.keepEvents(), kept.keepBytes(), Position.max(kept.keepFrom(), fold.stream.sweepsBelow()));
         if (fold.isOutOfTurn) {
             // Trims and their reads are limited by the turns.
             fold.turnOver |= mayTrim(fold, wanted);

@@ -15,6 +15,7 @@ import dev.tidemark.stream.LiveStream;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
 import java.util.Optional;
+import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executors;
 import java.util.function.BooleanSupplier;
@@ -84,6 +85,16 @@ public final class StreamStore implements RecordStore, KeyNote.Store {
         return fold.of(stream)
                 .exclusively(stream, Executors.callable(() -> queue.moves().tend(stream)))
                 .mapEmpty();
+    }
+
+    /** True if a stream has files of its own. */
+    public boolean hasFolder(StreamId stream) {
+        return !queue.catalog().has(stream) || queue.catalog().hasFolder(stream);
+    }
+
+    /** Runs blocking work between the folds of a stream. */
+    public <T> Future<T> betweenFolds(StreamId stream, Callable<T> work) {
+        return fold.of(stream).exclusively(stream, work);
     }
 
     private Future<Void> written(StreamId stream, CompletableFuture<Void> write) {

@@ -36,6 +36,11 @@ public interface Source {
         return 1;
     }
 
+    /** See {@link dev.tidemark.stream.LiveStream#erasures}. */
+    default long erasures() {
+        return 0;
+    }
+
     /** Reads downwards from the present end. */
     Future<Reads.Scan> newestFirst();
 

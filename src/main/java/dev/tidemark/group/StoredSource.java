@@ -58,6 +58,11 @@ public final class StoredSource implements Source {
         return stream.open();
     }
 
+    @Override
+    public long erasures() {
+        return stream.erasures();
+    }
+
     private static ReadRequest after(String after) {
         return new ReadRequest(after, null, null, null, Long.MAX_VALUE, false, View.SEALED, true);
     }

@@ -143,6 +143,7 @@ final class StreamRoutes {
             if (!stream.adopted().isEmpty()) {
                 json.ascii(",\"adopted\":").value(stream.adopted());
             }
+            EraseRoutes.state(seam, json);
             if (progress != null) {
                 json.ascii(",\"collecting\":{\"lag_ms\":")
                         .number(progress.lagMs())

@@ -2,6 +2,7 @@ package dev.tidemark.keeper;
 
 import dev.tidemark.catalog.StreamRecord;
 import dev.tidemark.catalog.YoungStreams;
+import dev.tidemark.event.Erasure;
 import dev.tidemark.event.Finish;
 import dev.tidemark.event.id.Position;
 import dev.tidemark.event.id.Problem;
@@ -329,9 +330,11 @@ public final class IdleStreams {
 
     /** Notes when the time of each stream comes: for a lifetime, or for retention. Takes a walk over all young streams. */
     public void planAll() {
+        Consumer<StreamRecord> each = directory.onPlanned;
         young.namesFrom("").forEachRemaining(name -> {
             YoungStreams.Young stored = young.find(new StreamName(name));
             if (stored != null) {
+                each.accept(stored.record());
                 plan(stored, directory.catalog.found(stored.record()).settings(), Position.ZERO);
             }
         });
@@ -352,10 +355,19 @@ public final class IdleStreams {
                         Lifetimes.after(
                                 stored.oldestOnDiskEndsMs(),
                                 stored.record().id().name().isJournal() ? Units.NONE : onDiskMsMax)));
+        dueMs = Math.min(dueMs, agesAtMs(stored, settings));
         boolean isTooLarge = stored.oldestEndsMs() != Long.MAX_VALUE && stored.bytes() > settings.ownArchiveMaxBytes();
         if (dueMs != Long.MAX_VALUE || isTooLarge) {
             young.dueAt(stored.record().id().name(), isTooLarge ? 0 : dueMs);
         }
+    }
+
+    private static long agesAtMs(YoungStreams.Young stored, StreamSettings settings) {
+        Erasure.Horizon horizon = stored.record().erasure().horizon();
+        Position oldest = Position.max(stored.first(), Position.max(horizon.last(), horizon.next()));
+        boolean isEmpty =
+                !stored.last().isAfter(horizon.last()) || (stored.finish() != null && oldest.equals(stored.last()));
+        return isEmpty ? Long.MAX_VALUE : settings.agesAtMs(oldest.ms());
     }
 
     /** Takes a stream whose time has come; null if there is none, or no room. The rounds deal with it once it is open. */

@@ -3,6 +3,7 @@ package dev.tidemark.keeper;
 import dev.tidemark.catalog.CatalogEntry;
 import dev.tidemark.catalog.StoredLoss;
 import dev.tidemark.catalog.StreamRecord;
+import dev.tidemark.event.Erasure;
 import dev.tidemark.event.Finish;
 import dev.tidemark.event.StoredFormat;
 import dev.tidemark.event.chunk.Slice;
@@ -25,6 +26,7 @@ import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.concurrent.atomic.LongAdder;
 import java.util.function.BiFunction;
@@ -121,6 +123,11 @@ public final class KeeperStream implements LiveStream {
     volatile long expiryHeldMs;
 
     private volatile Position checkpoint = Position.ZERO;
+    /** A copy that is to be erased, and that a checkpoint must cover first. */
+    public volatile Position checkpointWanted = Position.ZERO;
+
+    private volatile Position sweepsBelow = Position.ZERO;
+    private final AtomicLong erasures = new AtomicLong();
 
     volatile @Nullable Finish finish;
     private volatile ArchiveCut cut = ArchiveCut.NONE;
@@ -148,6 +155,10 @@ public final class KeeperStream implements LiveStream {
         this.entry = entry;
         this.siblings = entry.record().membership() == null ? null : new Siblings();
         this.createdHere = createdHere;
+        // A restore may lack the erased events, and their ids would hide new ones.
+        idsFromMs = entry.record().erasure().isEmpty()
+                ? 0
+                : entry.record().erasure().highest().ms() + 1;
         this.opener = opener;
         this.lossStore = lossStore;
         this.onChange = onChange;
@@ -198,6 +209,29 @@ public final class KeeperStream implements LiveStream {
     @Override
     public Position prunableThrough() {
         return settings().isCollection() ? checkpoint : Position.MAX;
+    }
+
+    @Override
+    public Erasure erasure() {
+        return entry.record().erasure();
+    }
+
+    @Override
+    public long erasures() {
+        return erasures.get();
+    }
+
+    public void countErasure() {
+        erasures.incrementAndGet();
+    }
+
+    @Override
+    public Position sweepsBelow() {
+        return sweepsBelow;
+    }
+
+    public void sweepBelow(Position entry) {
+        sweepsBelow = entry;
     }
 
     /** Notes the last copy that a kept checkpoint of this collection covers. */

@@ -4,6 +4,7 @@ import dev.tidemark.catalog.Catalog;
 import dev.tidemark.catalog.CatalogEntry;
 import dev.tidemark.catalog.StoredLoss;
 import dev.tidemark.catalog.StreamRecord;
+import dev.tidemark.event.Erasure;
 import dev.tidemark.event.Limits;
 import dev.tidemark.event.NewEvent;
 import dev.tidemark.event.StoredFormat;
@@ -34,6 +35,7 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.Queue;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentLinkedQueue;
@@ -77,6 +79,8 @@ public final class StreamDirectory implements Streams {
     volatile BooleanSupplier taken = () -> false;
     /** Null until the shard has a collection. */
     volatile @Nullable Copying copying;
+
+    volatile Consumer<StreamRecord> onPlanned = record -> {};
 
     /** The streams that have changed. */
     private final Queue<KeeperStream> active = new ConcurrentLinkedQueue<>();
@@ -163,6 +167,19 @@ public final class StreamDirectory implements Streams {
                 : collections.collected(stream, waitMs);
     }
 
+    /** The names of the collections that copy a stream. */
+    public List<String> collectionsOf(LiveStream source) {
+        return count.collections.stream()
+                .filter(id -> !source.settings().isCollection()
+                        && Optional.ofNullable(find(id))
+                                .map(one -> one.settings().collect())
+                                .filter(source.name().value()::startsWith)
+                                .isPresent())
+                .map(id -> id.name().value())
+                .sorted()
+                .toList();
+    }
+
     /** See {@link Catalog#endCollecting}. */
     public Future<Void> endCollecting(KeeperStream collection) {
         return changes.run(collection.name(), () -> catalog.endCollecting(collection.entry))
@@ -170,6 +187,17 @@ public final class StreamDirectory implements Streams {
     }
 
     // ---- watchers and look-ups
+
+    /** Tells of the record of each young stream, once after the start. The calls come on a worker. */
+    public void watchYoung(Consumer<StreamRecord> watcher) {
+        onPlanned = watcher;
+    }
+
+    /** Changes the erasures in a stream's record. */
+    public Future<Void> revise(KeeperStream stream, UnaryOperator<Erasure> change) {
+        return whileOpen(
+                stream.id(), () -> catalog.revise(stream.entry, record -> record.with(change.apply(record.erasure()))));
+    }
 
     /** Tells of each stream that is created, gets other settings, or ends from now on. The calls come on any thread. */
     public void watch(Consumer<KeeperStream> watcher) {

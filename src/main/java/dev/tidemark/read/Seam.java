@@ -1,5 +1,6 @@
 package dev.tidemark.read;
 
+import dev.tidemark.event.Erasure;
 import dev.tidemark.event.Finish;
 import dev.tidemark.event.id.Gap;
 import dev.tidemark.event.id.Generation;
@@ -28,6 +29,7 @@ import org.jspecify.annotations.Nullable;
  * @param generation the stream's incarnation
  * @param missingMembers the members of a spread stream that didn't answer, and so count in no figure here
  * @param finish null unless the stream is known to be finished
+ * @param erased null if no event was ever erased
  */
 public record Seam(
         Position earliest,
@@ -47,7 +49,26 @@ public record Seam(
         List<Gap> losses,
         Generation generation,
         List<Integer> missingMembers,
-        @Nullable Finish finish) {
+        @Nullable Finish finish,
+        @Nullable Erased erased) {
+    /**
+     * @param through the horizon
+     * @param highest the newest erased event
+     * @param isSweeping true while files may have erased payloads
+     */
+    public record Erased(Position through, Position highest, boolean isSweeping) {
+        public static @Nullable Erased of(Erasure erasure) {
+            return erasure.isEmpty() ? null : new Erased(erasure.through(), erasure.highest(), !erasure.isSwept());
+        }
+
+        public Erased and(Erased other) {
+            return new Erased(
+                    Position.max(through, other.through),
+                    Position.max(highest, other.highest),
+                    isSweeping || other.isSweeping);
+        }
+    }
+
     /** The seam of a stream that wasn't found. Its generation only stands in for one. */
     public static final Seam UNKNOWN = new Seam(
             Position.ZERO,
@@ -67,6 +88,7 @@ public record Seam(
             List.of(),
             new Generation(1),
             List.of(),
+            null,
             null);
     /** True if a reader at this position has got all that the stream will ever have. */
     public boolean isFinishedAt(Position position) {

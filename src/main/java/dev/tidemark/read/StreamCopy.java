@@ -1,6 +1,7 @@
 package dev.tidemark.read;
 
 import dev.tidemark.archive.ArchiveCopy;
+import dev.tidemark.event.Erasure;
 import dev.tidemark.event.StoredFormat;
 import dev.tidemark.event.id.Position;
 import dev.tidemark.event.id.Problem;
@@ -79,13 +80,15 @@ public final class StreamCopy {
                             + ", and this backup command reads formats up to " + format
                             + "; use the command of the server's version");
         }
+        Erasure erasure = source.stream().erasure();
+        copy.blank(erasure);
         boolean plain = format < StoredFormat.BLOCKS;
         if (plain) {
             copy.withoutBlocks();
         }
         Supplier<byte[]> copied = plain
                 ? source.archive().copiedPlainSegment(after)
-                : source.archive().copiedSegment(after);
+                : source.archive().copiedBlankedSegment(after, erasure);
         return copied == null ? new SegmentPacker(copy)::next : copied;
     }
 }

@@ -416,6 +416,11 @@ public final class StreamReads implements Reads, Audits.Port {
                                 seams.of(source))));
     }
 
+    /** See {@link ArchiveReader#eventsThrough}. */
+    public Future<Long> eventsThrough(LiveStream stream, Position event) {
+        return source(stream).eventsThrough(event);
+    }
+
     /** The seam from the figures that are known here, without I/O. Any thread. */
     public Seam knownSeam(LiveStream stream) {
         return seams.of(source(stream));

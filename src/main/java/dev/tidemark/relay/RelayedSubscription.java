@@ -175,7 +175,7 @@ final class RelayedSubscription implements Subscription {
             return;
         }
         Relay.News news = of.branch.news();
-        if (mark == null && news != null && (own == null || !own.isBusy())) {
+        if (mark == null && news != null && (own == null || !own.isBusy()) && hasPassedErased(of.start.seam())) {
             mark = news.ring().placeOf(at);
             inStep = false;
         }
@@ -186,6 +186,14 @@ final class RelayedSubscription implements Subscription {
             endOwnRead();
             readRing(of, news, mark);
         }
+    }
+
+    /** The ring may have events from before their erasure. A missing member may have erased any that is final. */
+    private boolean hasPassedErased(Seam seam) {
+        Seam.Erased erased = seam.erased();
+        return state == State.FOLLOWING
+                || ((erased == null || !at.position().isBefore(erased.highest()))
+                        && (seam.missingMembers().isEmpty() || !at.position().isBefore(seam.frontier())));
     }
 
     private boolean takes() {

@@ -13,6 +13,8 @@ import dev.tidemark.cluster.NodeAdmin;
 import dev.tidemark.cluster.NodeHealth;
 import dev.tidemark.cluster.NodeStreams;
 import dev.tidemark.collect.CollectedReads;
+import dev.tidemark.erase.EraseCalls;
+import dev.tidemark.erase.Erasures;
 import dev.tidemark.group.Groups;
 import dev.tidemark.group.RoutedGroups;
 import dev.tidemark.ingest.ManyAppends;
@@ -46,6 +48,7 @@ import dev.tidemark.shard.ReadPools;
 import dev.tidemark.shard.Shard;
 import dev.tidemark.shard.ShardOptions;
 import dev.tidemark.spread.ClusterWrites;
+import dev.tidemark.spread.Spread;
 import dev.tidemark.spread.SpreadMap;
 import dev.tidemark.spread.SpreadPorts;
 import dev.tidemark.spread.SpreadReads;
@@ -252,6 +255,11 @@ public final class ClusterNode {
                                 configuration.get(ConfigurationKey.MEMORY_IDLE_AFTER),
                                 streams::hasRoomToFollow),
                         reads,
+                        new Erasures(
+                                (name, member) ->
+                                        calls.at(Spread.shardOf(name, member, calls.count()), EraseCalls.class),
+                                reads,
+                                reads),
                         groups,
                         streams.groupOverview(),
                         listeners.around(health),

@@ -8,6 +8,12 @@ import dev.tidemark.catalog.Catalog;
 import dev.tidemark.collect.CollectPorts;
 import dev.tidemark.collect.CollectedReads;
 import dev.tidemark.collect.ShardCollections;
+import dev.tidemark.erase.Aging;
+import dev.tidemark.erase.EraseCalls;
+import dev.tidemark.erase.ErasePorts;
+import dev.tidemark.erase.Erasures;
+import dev.tidemark.erase.Hiding;
+import dev.tidemark.erase.Sweeper;
 import dev.tidemark.event.StoredFormat;
 import dev.tidemark.event.id.Position;
 import dev.tidemark.event.id.Problem;
@@ -19,6 +25,7 @@ import dev.tidemark.ingest.ManyAppends;
 import dev.tidemark.ingest.StreamIngest;
 import dev.tidemark.keeper.AdoptedStreams;
 import dev.tidemark.keeper.KeeperGroup;
+import dev.tidemark.keeper.KeeperStream;
 import dev.tidemark.keeper.MemberDirectory;
 import dev.tidemark.keeper.MemoryPool;
 import dev.tidemark.keeper.RefusedFor;
@@ -78,8 +85,8 @@ import java.util.stream.Stream;
  */
 public final class Shard {
     /** The interfaces through which the nodes of a cluster call a shard; see {@link #serve}. */
-    public static final List<Class<?>> CALLS =
-            List.of(ShardReads.class, MemberCalls.class, ArchiveCalls.class, Groups.class, WriteCalls.class);
+    public static final List<Class<?>> CALLS = List.of(
+            ShardReads.class, MemberCalls.class, ArchiveCalls.class, Groups.class, WriteCalls.class, EraseCalls.class);
 
     private final Machine machine;
     private final Vertx vertx;
@@ -106,6 +113,9 @@ public final class Shard {
     private final ShardGroups groups;
     private final LifeRound lives;
     private final ShardCollections collections;
+    private final Sweeper sweeper;
+    private final Hiding hiding;
+    private final Aging aging;
 
     /**
      * Starts the streams that a state has. The shard then answers requests, and {@link #beginWork} starts what it does by itself.
@@ -199,6 +209,19 @@ public final class Shard {
         journals = new ShardJournals(vertx, streams, keepers, reads, storage);
         groups = groups(memory, callers);
         collections = collections(callers);
+        ErasePorts erasing = new ErasePorts(
+                streams,
+                reads,
+                managed,
+                storage::keep,
+                storage.newPlaces(),
+                options.eraseWithinMs(),
+                steps::areStopping,
+                new VertxLoops(vertx),
+                clock);
+        sweeper = new Sweeper(erasing);
+        hiding = new Hiding(erasing, sweeper);
+        aging = new Aging(erasing, hiding);
         lives = new LifeRound(
                 streams.lifetimes,
                 keepers,
@@ -298,6 +321,9 @@ public final class Shard {
             lives.stop();
             return work.ended();
         });
+        if (interim().isEmpty()) {
+            beginErasing();
+        }
         storage.beginWork(audits);
         work.every(options.keeperLimits().idleMs(), "unused groups stay in memory", () -> work.onWorker(groups::rest));
         if (options.shards() == 1) {
@@ -305,6 +331,18 @@ public final class Shard {
         }
         streams.watch(lives::changed);
         streams.view().forEach(lives::changed);
+    }
+
+    private void beginErasing() {
+        Consumer<KeeperStream> changed = stream -> {
+            sweeper.changed(stream);
+            aging.changed(stream);
+        };
+        streams.watch(changed);
+        streams.watchStorage(changed);
+        streams.watchYoung(sweeper::note);
+        work.every(BackgroundWork.OFTEN_MS, "erased events can't be swept", sweeper::beat);
+        work.every(BackgroundWork.OFTEN_MS, "old events can't be erased", aging::beat);
     }
 
     /** Ends all subscriptions, reads and takes. */
@@ -375,6 +413,7 @@ public final class Shard {
                 new CollectedReads(reads, new VertxLoops(vertx)),
                 ManyReads.of(streams, options.keeperLimits().idleMs()),
                 this::foldNow,
+                new Erasures((name, member) -> hiding, reads, this::foldNow),
                 groups,
                 journals.overview(groups),
                 health,
@@ -422,12 +461,18 @@ public final class Shard {
         return new InCluster(
                 backend,
                 Map.of(
-                        WriteCalls.class, new LocalWrites(streams, backend.ingest()),
-                        ShardReads.class, new LocalReads(streams, reads, cluster.loops()),
-                        MemberCalls.class, members.calls(),
-                        Groups.class, groups,
+                        WriteCalls.class,
+                        new LocalWrites(streams, backend.ingest()),
+                        ShardReads.class,
+                        new LocalReads(streams, reads, cluster.loops()),
+                        MemberCalls.class,
+                        members.calls(),
+                        Groups.class,
+                        groups,
+                        EraseCalls.class,
+                        hiding,
                         ArchiveCalls.class,
-                                new LocalArchives(streams, reads, storage::sizes, cluster, steps::areStopping)));
+                        new LocalArchives(streams, reads, storage::sizes, cluster, steps::areStopping)));
     }
 
     /** Empty unless this owner serves from Redis alone. */
@@ -455,6 +500,8 @@ public final class Shard {
                 audits,
                 groups,
                 collections,
+                sweeper,
+                aging,
                 sources,
                 storage.tier().orElse(null),
                 streams::idleCount,

@@ -3,6 +3,8 @@ package dev.tidemark.shard;
 import dev.tidemark.adopt.sources.AdoptedSources;
 import dev.tidemark.archive.Archive;
 import dev.tidemark.collect.ShardCollections;
+import dev.tidemark.erase.Aging;
+import dev.tidemark.erase.Sweeper;
 import dev.tidemark.fold.FoldFigures;
 import dev.tidemark.group.delivery.ShardGroups;
 import dev.tidemark.keeper.IdReservation;
@@ -41,6 +43,8 @@ public record ShardFigures(
         Audits audits,
         ShardGroups groups,
         ShardCollections collections,
+        Sweeper sweeper,
+        Aging aging,
         AdoptedSources sources,
         @Nullable TierSync tier,
         IntSupplier idleStreams,

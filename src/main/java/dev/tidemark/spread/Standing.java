@@ -6,6 +6,7 @@ import dev.tidemark.read.Seam;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.function.Function;
 import java.util.function.IntFunction;
@@ -186,7 +187,12 @@ record Standing(Spread spread, List<Optional<MemberCalls.MemberState>> states) {
                 losses,
                 spread.generation(),
                 missing(),
-                null);
+                null,
+                seams.stream()
+                        .map(Seam::erased)
+                        .filter(Objects::nonNull)
+                        .reduce(Seam.Erased::and)
+                        .orElse(null));
     }
 
     /** Every event up to here is archived. A member that has archived all its events holds nothing back below its frontier. */

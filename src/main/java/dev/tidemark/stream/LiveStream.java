@@ -1,5 +1,6 @@
 package dev.tidemark.stream;
 
+import dev.tidemark.event.Erasure;
 import dev.tidemark.event.Finish;
 import dev.tidemark.event.chunk.Slice;
 import dev.tidemark.event.id.Gap;
@@ -101,6 +102,20 @@ public interface LiveStream {
     /** The place of this stream in a spread stream; null if it is a whole one. */
     default @Nullable Membership membership() {
         return null;
+    }
+
+    default Erasure erasure() {
+        return Erasure.NONE;
+    }
+
+    /** A number that rises with each erasure, at a head also with those of the other members. */
+    default long erasures() {
+        return 0;
+    }
+
+    /** The position below which entries must leave the live log, because they have erased payloads. */
+    default Position sweepsBelow() {
+        return Position.ZERO;
     }
 
     /** The highest position that this member was asked to reach: the newest event of its spread stream, as far as it knows. */

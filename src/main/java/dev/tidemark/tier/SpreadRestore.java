@@ -7,6 +7,7 @@ import dev.tidemark.archive.StreamRecords;
 import dev.tidemark.archive.data.Disk;
 import dev.tidemark.archive.store.StreamArchive;
 import dev.tidemark.catalog.StreamRecord;
+import dev.tidemark.event.Erasure;
 import dev.tidemark.event.StoredFormat;
 import dev.tidemark.event.id.Gap;
 import dev.tidemark.event.id.Position;
@@ -35,6 +36,7 @@ final class SpreadRestore {
     private final List<Archive> opened = new ArrayList<>();
     private final List<String> damage = new ArrayList<>();
     private long lost;
+    private Erasure erasure = Erasure.NONE;
 
     /** @param root the directory of the new archives */
     SpreadRestore(ObjectStore store, Path root, StreamRecord whole) {
@@ -70,6 +72,8 @@ final class SpreadRestore {
         Restore.Backed backed = member.backed();
         if (backed == null) {
             new StreamRecords(folder).create(whole);
+        } else {
+            erasure = erasure.and(backed.record().erasure());
         }
         Archive archives = new Archive(folder, Restore.LIMITS, () -> 0);
         opened.add(archives);
@@ -98,7 +102,8 @@ final class SpreadRestore {
         settings.put(Setting.STRIPES, (long) members.size());
         StreamRecord record = new StreamRecord(
                         whole.id(), settings, whole.createdMs(), false, null, whole.revision(), null, null)
-                .withEventsFormat(whole.storedFormat() >= StoredFormat.COLLECTIONS ? whole.storedFormat() : 0);
+                .withEventsFormat(whole.storedFormat() >= StoredFormat.COLLECTIONS ? whole.storedFormat() : 0)
+                .with(erasure);
         new StreamRecords(root).create(record);
         AtomicLong foldMs = new AtomicLong();
         try (Archive archives = new Archive(root, Restore.LIMITS, foldMs::get);

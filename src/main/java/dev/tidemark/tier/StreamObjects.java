@@ -1,5 +1,6 @@
 package dev.tidemark.tier;
 
+import dev.tidemark.event.Erasure;
 import dev.tidemark.event.id.Generation;
 import dev.tidemark.event.id.Position;
 import dev.tidemark.event.id.StreamId;
@@ -34,8 +35,8 @@ public record StreamObjects(String folder) {
     public static final long EPOCH = 0;
 
     private static final Pattern NAME = Pattern.compile("(s/[^/]+/[^/]+/)(stream|log|pruned|cut)/.*");
-    private static final Pattern SEGMENT =
-            Pattern.compile(".*/log/[\\d-]+/(\\d{13,19})-(\\d{20})_(\\d{13,19})-(\\d{20})_(\\d{10})\\.seg");
+    private static final Pattern SEGMENT = Pattern.compile(
+            ".*/log/[\\d-]+/(\\d{13,19})-(\\d{20})_(\\d{13,19})-(\\d{20})_(\\d{10})(?:_(\\d{1,18}))?\\.seg");
     private static final Pattern PRUNED = Pattern.compile(".*/pruned/(\\d{13,19})-(\\d{20})");
     /** The last millisecond of the year 9999. Later ids, which adopted streams can have, have the name of its day. */
     private static final long LAST_MS = 253_402_300_799_999L;
@@ -107,7 +108,7 @@ public record StreamObjects(String folder) {
                 .toLocalDate()
                 .toString();
         return folder + "log/" + day + "/" + text(range.through) + "_" + text(range.after) + "_" + number(range.epoch)
-                + ".seg";
+                + (range.stamp == 0 ? "" : "_" + range.stamp) + ".seg";
     }
 
     /** Start of the names that {@link #pruned(Position)} makes. */
@@ -137,8 +138,18 @@ public record StreamObjects(String folder) {
      * @param after ids are above it
      * @param through the last id
      * @param epoch counts the owners of the stream
+     * @param stamp that of the newest erasure for which the segment has blanks; 0 if it has none. It follows the epoch in the name
      */
-    public record Range(Position after, Position through, long epoch) {
+    public record Range(Position after, Position through, long epoch, long stamp) {
+        public Range(Position after, Position through, long epoch) {
+            this(after, through, epoch, 0);
+        }
+
+        /** The same events, with blanks for these erasures. */
+        public Range blanked(Erasure erasure) {
+            return new Range(after, through, epoch, Math.max(stamp, erasure.stampIn(after, through)));
+        }
+
         /** The range in the name of a segment; null if that isn't one. */
         public static @Nullable Range of(String name) {
             Matcher parts = SEGMENT.matcher(name);
@@ -146,7 +157,8 @@ public record StreamObjects(String folder) {
                     ? new Range(
                             new Position(Long.parseLong(parts.group(3)), Long.parseLong(parts.group(4))),
                             new Position(Long.parseLong(parts.group(1)), Long.parseLong(parts.group(2))),
-                            Long.parseLong(parts.group(5)))
+                            Long.parseLong(parts.group(5)),
+                            parts.group(6) == null ? 0 : Long.parseLong(parts.group(6)))
                     : null;
         }
     }

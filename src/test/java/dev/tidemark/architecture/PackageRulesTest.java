@@ -90,6 +90,9 @@ class PackageRulesTest {
     static final ArchRule COLLECT = mayUse("collect", "stream", "keeper", "read");
 
     @ArchTest
+    static final ArchRule ERASE = mayUse("erase", "catalog", "stream", "livelog", "keeper", "retention", "read");
+
+    @ArchTest
     static final ArchRule BLOCK = mayUse("block");
 
     @ArchTest
@@ -156,7 +159,7 @@ class PackageRulesTest {
 
     @ArchTest
     static final ArchRule BACKEND =
-            mayUse("backend", "stream", "ingest", "retention", "read", "group", "remote", "spread");
+            mayUse("backend", "erase", "stream", "ingest", "retention", "read", "group", "remote", "spread");
 
     /** HTTP and the Redis port are two faces on one floor: neither knows the other, and no shard or cluster knows them. */
     @ArchTest
@@ -176,6 +179,7 @@ class PackageRulesTest {
     @ArchTest
     static final ArchRule HTTP = mayUse(
             "http",
+            "erase",
             "backend",
             "edge",
             "access",
@@ -209,6 +213,7 @@ class PackageRulesTest {
             "read",
             "group",
             "remote",
+            "erase",
             "collect",
             "spread",
             "backend");

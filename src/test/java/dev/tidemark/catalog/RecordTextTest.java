@@ -39,6 +39,9 @@ class RecordTextTest {
         // Stripes and spread contradict each other.
         settings.computeIfPresent(
                 Setting.SPREAD, (spread, k) -> settings.get(Setting.STRIPES).equals(1L) ? k : null);
+        settings.computeIfPresent(
+                Setting.COLLECT,
+                (collect, prefix) -> settings.get(Setting.STRIPES).equals(1L) ? prefix : null);
         Adoption adoption = new Adoption(
                 "shop", "a \"key\" é", random.nextBoolean(), random.nextBoolean(), List.of("g"), random.nextInt(3));
         StreamRecord.KeyEnds ends =
@@ -72,7 +75,10 @@ class RecordTextTest {
                         new Position(1 + random.nextLong(1L << 42), random.nextInt(3)).previous(),
                         random.nextLong(1L << 40),
                         random.nextBoolean());
-                record = record.with(loss);
+                record = record.with(loss)
+                        .with(record.erasure()
+                                .raised(loss.from(), left, loss.through(), seed)
+                                .with(loss.through(), seed));
                 assertEquals(loss, record.loss(loss.stripe()), "seed " + seed);
             }
             assertEquals(record, RecordText.parse(RecordText.file(record)), "seed " + seed);

@@ -393,7 +393,7 @@ class AppendIT {
             raw.send("PATCH /v1/streams/s/events HTTP/1.1\r\nHost: localhost\r\nTransfer-Encoding: chunked\r\n\r\n");
             var last = raw.answer();
             assertEquals(405, last.status());
-            assertEquals("GET, HEAD, POST, OPTIONS", last.header("allow"));
+            assertEquals("GET, HEAD, POST, DELETE, OPTIONS", last.header("allow"));
         }
         try (RawClient raw = edge.raw()) {
             raw.send("POST /v1/streams/s/nothing HTTP/1.1\r\nHost: localhost\r\nContent-Length: 5\r\n\r\nhello");

@@ -137,6 +137,7 @@ final class EdgeFixture implements AutoCloseable {
                                 60_000,
                                 () -> true),
                         folds,
+                        null,
                         groups.port,
                         groups.overview,
                         () -> checks,

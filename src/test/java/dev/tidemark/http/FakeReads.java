@@ -161,6 +161,7 @@ final class FakeReads implements Reads {
                 List.of(),
                 stream.id.generation(),
                 List.of(),
+                null,
                 null);
     }
 

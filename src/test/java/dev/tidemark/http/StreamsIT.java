@@ -338,7 +338,7 @@ class StreamsIT {
         }
         var options = edge.ask("OPTIONS", "/v1/streams/s/events");
         assertEquals(204, options.status());
-        assertEquals("GET, HEAD, POST, OPTIONS", options.header("allow"));
+        assertEquals("GET, HEAD, POST, DELETE, OPTIONS", options.header("allow"));
         assertEquals(204, edge.ask("OPTIONS", "*").status());
         assertEquals(400, edge.ask("CONNECT", "localhost:80").status());
         assertEquals(404, edge.ask("OPTIONS", "/nothing").status());

@@ -110,6 +110,7 @@ class TimeCountTest implements Search.Client {
                     List.of(),
                     generation,
                     List.of(),
+                    null,
                     null));
         }
         if (arguments[1] instanceof PositionRange range) {

@@ -124,6 +124,11 @@ class ScriptedClient {
 
     Function<Backend, Future<AppendResult>> appending(
             String stream, String type, String body, ProducerHeaders producer) {
+        return appending(stream, type, body, producer, AppendRequest.WHOLE);
+    }
+
+    Function<Backend, Future<AppendResult>> appending(
+            String stream, String type, String body, ProducerHeaders producer, int member) {
         AppendRequest append = new AppendRequest(
                 new StreamName(stream),
                 type,
@@ -138,7 +143,7 @@ class ScriptedClient {
                 false,
                 true,
                 BodyOptions.NONE,
-                AppendRequest.WHOLE,
+                member,
                 new LifeOptions(null, Map.of()));
         return backend -> backend.ingest().append(append);
     }

@@ -44,6 +44,7 @@ final class ShardSimulation {
     private final Sequences sequences;
     private final Operator operator;
     private final List<CollectionClient> collections;
+    private final List<ErasingClient> erasers;
     private final Map<StreamId, Follower> followers = new HashMap<>();
 
     ShardSimulation(World world, Path work) {
@@ -63,6 +64,15 @@ final class ShardSimulation {
                 .limit(world.planDice.oneOf(List.of(0, 1, 3)))
                 .map(prefix -> new CollectionClient(world, site, model, prefix))
                 .toList();
+        erasers = Stream.of(
+                        plan.shards() >= 3 && world.planDice.oneIn(2)
+                                ? StreamKind.SPREAD
+                                : world.planDice.oneOf(List.of(
+                                        StreamKind.PLAIN, StreamKind.LARGE, StreamKind.STRIPED, StreamKind.WINDOWED)))
+                .filter(kind -> plan.settings().containsKey("erase_within")
+                        && (plan.loss() == Plan.Loss.NOTHING || world.planDice.oneIn(3)))
+                .map(kind -> new ErasingClient(world, site, model, kind))
+                .toList();
     }
 
     /** @throws AssertionError if the shard breaks a promise */
@@ -77,6 +87,7 @@ final class ShardSimulation {
                 if (!collections.isEmpty() && world.oneIn(6)) {
                     world.oneOf(collections).use();
                 }
+                erasers.stream().filter(one -> world.oneIn(3)).forEach(ErasingClient::use);
                 pause(world.random.nextInt(world.oneIn(3) ? 100 : 5));
             }
             for (History stream : streams()) {
@@ -98,6 +109,9 @@ final class ShardSimulation {
             }
             readEverything();
             collections.forEach(CollectionClient::end);
+            for (ErasingClient eraser : erasers) {
+                eraser.end();
+            }
             if (plan.inCluster()) {
                 operator.checkPlacement();
                 operator.checkStreams(streams());

@@ -163,6 +163,7 @@ class DirectTailIT {
                     List.of(),
                     spread.generation(),
                     List.of(),
+                    null,
                     null);
             MemberCalls.Keys keys = new MemberCalls.Keys(
                     newest.stream().map(all.view()::position).toList(),

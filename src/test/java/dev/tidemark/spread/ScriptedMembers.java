@@ -84,6 +84,7 @@ final class ScriptedMembers {
                 List.of(),
                 spread.generation(),
                 List.of(),
+                null,
                 null);
         return new StreamState(seam, tail, none, current, true);
     }

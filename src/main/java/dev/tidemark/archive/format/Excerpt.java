@@ -348,6 +348,31 @@ public final class Excerpt {
         return Arrays.copyOfRange(bytes, payloadAt(extrasAt(typeAt())), length);
     }
 
+    /** A copy of an event. */
+    Event event() {
+        int typeAt = typeAt();
+        return new Event(
+                key(),
+                entry(),
+                ordinal(),
+                has(ExcerptCodec.TIME) ? longAt(bytes, typeAt - 8) : Event.NO_TIME,
+                has(ExcerptCodec.LATE),
+                type(typeAt),
+                has(ExcerptCodec.EXTRAS) ? extras(extrasAt(typeAt)) : null,
+                payload());
+    }
+
+    /** Takes the excerpt at a place in a row of them, and gives the place after it. */
+    public int load(byte[] excerpts, int at) {
+        int left = excerpts.length - at;
+        int claimed = left < HEAD_BYTES ? 0 : Math.max(0, Math.min(left, intAt(excerpts, at + ExcerptCodec.LENGTH_AT)));
+        System.arraycopy(excerpts, at, room(claimed), 0, claimed);
+        if (!check(claimed)) {
+            throw new ArchiveException(ArchiveException.Kind.DAMAGED, "an excerpt is damaged");
+        }
+        return at + claimed;
+    }
+
     /** Adds an event to a chunk. */
     public void addTo(ChunkBuilder chunk) {
         int typeAt = typeAt();

@@ -10,6 +10,7 @@ import dev.tidemark.event.id.Position;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.StandardCopyOption;
 import java.util.List;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -151,6 +152,12 @@ public final class ArchiveFolder {
         removals.remove(() -> Files.move(file, aside));
         Disk.REAL.forceDirectory(path);
         LOG.warn("{} can't be used as it is: kept as {}", file, aside.getFileName());
+    }
+
+    /** Lets another file take the place of a roll file. */
+    public void replace(int cycle, Path other) throws IOException {
+        removals.remove(() ->
+                Files.move(other, file(cycle), StandardCopyOption.ATOMIC_MOVE, StandardCopyOption.REPLACE_EXISTING));
     }
 
     /** Deletes a roll file, if it is there. */

@@ -1,5 +1,7 @@
 package dev.tidemark.archive.shared;
 
+import dev.tidemark.archive.format.Blanking;
+import dev.tidemark.event.Erasure;
 import dev.tidemark.event.id.Problem;
 import dev.tidemark.event.id.StreamName;
 import java.util.concurrent.CompletableFuture;
@@ -46,7 +48,8 @@ record Change(
 
     /** The excerpts take the place of all parts. */
     static Change ofBody(Row row, byte[] excerpts, UnaryOperator<Summary> next) {
-        return of(row, living(row, next), excerpts, (entry, before) -> before.withBody(entry, excerpts.length, before));
+        byte[] body = blanked(row, excerpts);
+        return of(row, living(row, next), body, (entry, before) -> before.withBody(entry, body.length, before));
     }
 
     /** The excerpts take the place of the parts that a stream had at some time. Nothing is written if another body has come since. */
@@ -57,7 +60,14 @@ record Change(
                     : Summary.decode(head.summary()).parts();
             return now != null && now.body() == joined.body() && now.covered() == joined.covered() ? head : null;
         };
-        return of(row, unchanged, excerpts, (entry, before) -> before.withBody(entry, excerpts.length, joined));
+        byte[] body = blanked(row, excerpts);
+        return of(row, unchanged, body, (entry, before) -> before.withBody(entry, body.length, joined));
+    }
+
+    /** No new body has an erased payload, so a compaction sweeps the queue. */
+    private static byte[] blanked(Row row, byte[] excerpts) {
+        Erasure erasure = row.head().erasure();
+        return erasure.isSwept() ? excerpts : Blanking.of(excerpts, erasure);
     }
 
     private static Change of(Row row, Function<@Nullable Head, @Nullable Head> next, byte[] excerpts, Place place) {

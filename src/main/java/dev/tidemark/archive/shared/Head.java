@@ -2,6 +2,7 @@ package dev.tidemark.archive.shared;
 
 import dev.tidemark.catalog.RecordText;
 import dev.tidemark.catalog.StreamRecord;
+import dev.tidemark.event.Erasure;
 import dev.tidemark.event.id.Generation;
 import dev.tidemark.event.id.StreamId;
 import dev.tidemark.event.id.StreamName;
@@ -86,7 +87,8 @@ record Head(
                 life == null ? null : new StreamRecord.Life(0, life.keyGoneMs(), life.idleFromMs()),
                 record.afterLoss(),
                 record.eventsFormat(),
-                record.losses());
+                record.losses(),
+                record.erasure());
         return new Head(
                 kind,
                 name,
@@ -118,6 +120,10 @@ record Head(
         return kind == other.kind && lifeFromMs == other.lifeFromMs && attributes.equals(other.attributes);
     }
 
+    Erasure erasure() {
+        return RecordText.erasureIn(attributes);
+    }
+
     StreamId id() {
         return new StreamId(new StreamName(name), new Generation(generation));
     }
@@ -137,7 +143,8 @@ record Head(
                 life == null ? null : new StreamRecord.Life(lifeFromMs, life.keyGoneMs(), life.idleFromMs()),
                 parsed.afterLoss(),
                 parsed.eventsFormat(),
-                parsed.losses());
+                parsed.losses(),
+                parsed.erasure());
         return kind == Kind.TOMBSTONE ? record.tombstone() : record;
     }
 

@@ -36,6 +36,11 @@ public final class QueueUpkeep {
     /** True if memory knows more than the files. */
     private volatile boolean needsCompaction;
 
+    // Numbers of compactions: the last that began, the last that was complete, and the last before a sweep.
+    private long compactions;
+    private volatile long completed;
+    private volatile long sweepsAfter;
+
     QueueUpkeep(SharedQueue queue, QueueOptions options) {
         this.queue = queue;
         this.options = options;
@@ -63,6 +68,25 @@ public final class QueueUpkeep {
         if (queue.hasPieces() && queue.writer().locked(() -> rows.removedMs == Long.MAX_VALUE)) {
             var unused = queue.writer().later(Change.of(Head.of(Head.Kind.MARK).gone(queue.wallMs())));
         }
+    }
+
+    /** Asks for a compaction. Blocks. */
+    public void sweep() {
+        sweepsAfter = queue.writer().locked(() -> {
+            needsCompaction = true;
+            return compactions;
+        });
+    }
+
+    /** True once a compaction that began after {@link #sweep} has removed the older files. */
+    public boolean isSwept() {
+        return completed > sweepsAfter;
+    }
+
+    /** True while a direct stream has a row, whose record and events are outdated. */
+    public boolean isLeaving(StreamId stream) {
+        Row row = queue.row(stream);
+        return row != null && !row.isYoung();
     }
 
     /** Has the files brought up to what memory knows. */
@@ -148,6 +172,7 @@ public final class QueueUpkeep {
             return false;
         }
         compaction = new Compaction(queue);
+        compactions++;
         needsCompaction = false;
         return true;
     }
@@ -159,7 +184,9 @@ public final class QueueUpkeep {
         if (running.isDone()) {
             compaction = null;
             queue.log().usedCopy.set(false);
-            if (!running.isComplete) {
+            if (running.isComplete) {
+                completed = compactions;
+            } else {
                 needsCompaction = true;
             }
         }

@@ -206,6 +206,7 @@ record Summary(Parts parts, End end, @Nullable Base base, Position provenThrough
         int oldest = folder.earliest().equals(Position.ZERO) ? end.firstCycle : files.cycleOf(folder.earliest());
         return new YoungStreams.Young(
                 record,
+                Position.max(end.first, folder.earliest()),
                 end.last,
                 end.finish == null ? null : new Finish(end.last, end.finish),
                 !isCertain() || end.count.lost() > 0,

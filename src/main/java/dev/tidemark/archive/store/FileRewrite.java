@@ -133,9 +133,9 @@ final class FileRewrite {
         return read < end.count;
     }
 
-    private static final class NewFile implements FileMending.Copy {
-        private final OpenQueue queue;
-        private final ArchiveTotals copied = new ArchiveTotals();
+    static final class NewFile implements FileMending.Copy {
+        final OpenQueue queue;
+        final ArchiveTotals copied = new ArchiveTotals();
         private long reserved;
 
         NewFile(OpenQueue queue, int cycle) {
@@ -146,7 +146,7 @@ final class FileRewrite {
         @Override
         public void write(byte[] excerpt, int length) throws IOException {
             if (copied.count > 0 && copied.end + length + 4 > reserved) {
-                reserved = copied.end + Math.max(length, RESERVE_STEP);
+                reserved = copied.end + Math.max(length, Math.min(RESERVE_STEP, copied.end / 4));
                 queue.space(copied.cycle).reserve(copied.end, reserved - copied.end, 2);
             }
             copied.wrote(queue.write(copied.cycle, excerpt, length));

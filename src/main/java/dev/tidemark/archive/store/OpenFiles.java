@@ -12,6 +12,7 @@ import dev.tidemark.event.id.Position;
 import dev.tidemark.event.id.StreamId;
 import java.io.IOException;
 import java.nio.file.Files;
+import java.nio.file.Path;
 import java.util.Arrays;
 import java.util.Set;
 import java.util.function.Function;
@@ -35,6 +36,7 @@ public final class OpenFiles {
     private int[] cycles = {};
 
     private boolean deleted;
+    private long rewrites;
     private int spacing = RollFileHeader.SPACING;
 
     OpenFiles(StreamArchive owner, Archive archive, ArchiveFolder folder) {
@@ -51,9 +53,18 @@ public final class OpenFiles {
     void rewritten(int[] found, Runnable publish) {
         synchronized (opening) {
             cycles = found;
+            rewrites++;
             folder.endedBelow(RollFiles.NONE);
             publish.run();
             retire();
+        }
+    }
+
+    /** Replaces a file by one with as many excerpts. Leases go on in whichever of the two they find. */
+    void replace(int cycle, Path other, Runnable publish) throws IOException {
+        synchronized (opening) {
+            folder.replace(cycle, other);
+            rewritten(cycles.clone(), publish);
         }
     }
 
@@ -61,6 +72,13 @@ public final class OpenFiles {
     int newestCycle() {
         synchronized (opening) {
             return cycles.length == 0 ? RollFiles.NONE : cycles[cycles.length - 1];
+        }
+    }
+
+    /** A number that rises whenever files may have been replaced. */
+    long rewrites() {
+        synchronized (opening) {
+            return rewrites;
         }
     }
 

@@ -20,6 +20,7 @@ import dev.tidemark.archive.format.RollFiles;
 import dev.tidemark.archive.queue.ArchiveFolder;
 import dev.tidemark.archive.queue.Preallocation;
 import dev.tidemark.catalog.StreamRecord;
+import dev.tidemark.event.Erasure;
 import dev.tidemark.event.StoredRequest;
 import dev.tidemark.event.chunk.Slice;
 import dev.tidemark.event.filter.Sieve;
@@ -93,6 +94,8 @@ public final class StreamArchive implements ArchiveAppender, ArchiveCopy.Source 
     private EndMark markOfWatermark = EndMark.NONE;
     /** True if a write failed: nothing behind the published end is trusted. */
     private boolean inDoubt;
+    /** True if a power loss could bring a replaced file back. */
+    private boolean isSwapUnforced;
 
     public StreamArchive(Archive archive, StreamRecord record, Path path) {
         this.archive = archive;
@@ -447,7 +450,7 @@ public final class StreamArchive implements ArchiveAppender, ArchiveCopy.Source 
         }
     }
 
-    private interface Change {
+    interface Change {
         void run() throws IOException;
     }
 
@@ -487,6 +490,7 @@ public final class StreamArchive implements ArchiveAppender, ArchiveCopy.Source 
                             ArchiveException.Kind.IO,
                             "the last append to the archive of " + id + " failed: nothing can be forced");
                 }
+                forceSwap();
                 writer.force();
                 // An older copy may have been laid over the files since the fold began.
                 if (!mark.isIn(folder)) {
@@ -616,6 +620,43 @@ public final class StreamArchive implements ArchiveAppender, ArchiveCopy.Source 
             shortened(known, found);
             takeUp(found);
             holes.forget();
+        }
+    }
+
+    // ---- erasures
+
+    public FolderSweep sweep(Erasure erasure) {
+        return new FolderSweep(this, archive, folder, files, erasure);
+    }
+
+    /** Runs a step of a sweep while nothing is written, and the folder isn't deleted. */
+    void alone(Change step) throws IOException {
+        synchronized (writing) {
+            proveFolder();
+            forceSwap();
+            step.run();
+        }
+    }
+
+    /** Within {@link #alone}. The other file has the same excerpts by number, and is forced. */
+    void swap(ArchiveTotals copied, Path other) throws IOException {
+        ArchiveTotals end = view.end().copy();
+        boolean isNewest = copied.cycle == end.cycle;
+        end.end = isNewest ? copied.end : end.end;
+        isSwapUnforced = true;
+        write(() -> {
+            files.replace(copied.cycle, other, () -> view = view.next(end, view.missing()));
+            if (isNewest) {
+                takeUp(end);
+            }
+        });
+        forceSwap();
+    }
+
+    private void forceSwap() throws IOException {
+        if (isSwapUnforced) {
+            archive.disk().forceDirectory(path());
+            isSwapUnforced = false;
         }
     }
 

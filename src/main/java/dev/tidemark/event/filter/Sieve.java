@@ -21,10 +21,13 @@ public final class Sieve {
         payload = new Payload(filter.paths);
     }
 
-    /** True if the payload, {@code length} bytes of {@code source}, matches. A finish and a notice pass every filter. */
+    /** True if the payload, {@code length} bytes of {@code source}, matches. A finish and a notice pass every filter, and a blank none. */
     public boolean passes(String type, byte[] source, int from, int length) {
         if (Finish.is(type) || ReservedType.isNotice(type)) {
             return true;
+        }
+        if (ReservedType.isErased(type)) {
+            return false;
         }
         payload.load(type, source, from, from + length);
         boolean passes = condition.holds(payload);

@@ -36,7 +36,8 @@ public enum Setting {
     EXPIRE_FROM("expire_from", "append", "use"),
     EXPIRE_AT("expire_at", Form.TIME, Units.NONE, TimeText.FIRST_MS, TimeText.LAST_MS, true),
     CONTENT_TYPE("content_type", Form.MEDIA_TYPE, Units.NONE, 0, 0, true),
-    COLLECT("collect", Form.PREFIX, Units.NONE, 0, 0, false);
+    COLLECT("collect", Form.PREFIX, Units.NONE, 0, 0, false),
+    EVENT_MAX_AGE("event_max_age", Form.DURATION, Units.NONE, 1_000, Setting.CENTURY_MS, true);
 
     /** Forms of a value. Another form needs a case in {@link #read} and {@link #format}. */
     public enum Form {
@@ -117,7 +118,11 @@ public enum Setting {
 
     /** True if the setting has no default in the configuration, and is shown only where it is set. */
     public boolean isOptional() {
-        return this == EXPIRE_FROM || this == EXPIRE_AT || this == CONTENT_TYPE || this == COLLECT;
+        return this == EXPIRE_FROM
+                || this == EXPIRE_AT
+                || this == CONTENT_TYPE
+                || this == COLLECT
+                || this == EVENT_MAX_AGE;
     }
 
     /** True for a time after which the server ends a stream without appends. No default can set one, so no change of the configuration deletes a stream. */

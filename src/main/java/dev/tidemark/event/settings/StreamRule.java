@@ -7,34 +7,51 @@ import java.util.List;
 import java.util.Map;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import java.util.stream.Collectors;
 
 /**
- * The lifetimes that new streams get by their names. Written as {@code prefix=runs/;finish_after_idle=5m;expire_after=24h}.
+ * The lifetimes and the retention that new streams get by their names. Written as {@code prefix=runs/;finish_after_idle=5m;expire_after=24h}.
  *
  * @param prefix beginning of the names; empty for all
  */
 public record StreamRule(String prefix, Map<Setting, Object> lifetimes) {
 
     private static final Pattern WRITTEN =
-            Pattern.compile("prefix=([^\\p{Cntrl}]{0,200}?)(?:;finish_after_idle=([^;]*))?(?:;expire_after=([^;]*))?");
+            Pattern.compile("prefix=([^\\p{Cntrl}]{0,200}?);((?:\\w+=[^;]*;){0,15}\\w+=[^;]*)");
+    private static final List<Setting> ALLOWED = List.of(
+            Setting.FINISH_AFTER_IDLE,
+            Setting.EXPIRE_AFTER,
+            Setting.EVENT_MAX_AGE,
+            Setting.ARCHIVE_MAX_AGE,
+            Setting.ARCHIVE_MAX_BYTES,
+            Setting.LIVE_MAX_AGE,
+            Setting.LIVE_MAX_BYTES,
+            Setting.LIVE_MAX_EVENTS);
 
     /** @throws IllegalArgumentException saying what is allowed */
     public static StreamRule parse(String text) {
         Matcher rule = WRITTEN.matcher(text);
-        boolean matches = rule.matches() && !rule.group(1).matches(".*;\\w+=.*");
-        if (!matches || (rule.group(2) == null && rule.group(3) == null)) {
-            throw new IllegalArgumentException("'" + Problem.quote(text) + "' isn't a rule; allowed is a prefix without"
-                    + " comma, with finish_after_idle, expire_after or both, such as"
-                    + " { prefix: \"runs/\", finish_after_idle: 5m, expire_after: 24h }");
+        if (!rule.matches() || rule.group(1).matches(".*;\\w+=.*")) {
+            throw wrong(text);
         }
         Map<Setting, Object> lifetimes = new EnumMap<>(Setting.class);
-        if (rule.group(2) != null) {
-            lifetimes.put(Setting.FINISH_AFTER_IDLE, Setting.FINISH_AFTER_IDLE.parse(rule.group(2)));
-        }
-        if (rule.group(3) != null) {
-            lifetimes.put(Setting.EXPIRE_AFTER, Setting.EXPIRE_AFTER.parse(rule.group(3)));
+        for (String pair : rule.group(2).split(";", -1)) {
+            String[] parts = pair.split("=", 2);
+            Setting setting = Setting.byKey(parts[0]);
+            if (setting == null
+                    || !ALLOWED.contains(setting)
+                    || lifetimes.put(setting, setting.parse(parts[1])) != null) {
+                throw wrong(text);
+            }
         }
         return new StreamRule(rule.group(1), Map.copyOf(lifetimes));
+    }
+
+    private static IllegalArgumentException wrong(String text) {
+        return new IllegalArgumentException(
+                "'" + Problem.quote(text) + "' isn't a rule; allowed is a prefix without comma, with one or more of "
+                        + ALLOWED.stream().map(Setting::key).collect(Collectors.joining(", "))
+                        + ", such as { prefix: \"runs/\", finish_after_idle: 5m, expire_after: 24h }");
     }
 
     /** The lifetimes of the first rule that matches a name. */

@@ -219,6 +219,30 @@ public record StreamSettings(Map<Setting, Object> values) {
         return archiveMaxAgeMs() != Units.NONE || archiveMaxBytes() != Units.NONE;
     }
 
+    /** The events before this time are too old for {@code event_max_age}; 0 if none are. */
+    public long agedBeforeMs(long nowMs) {
+        return Math.max(0, nowMs - number(Setting.EVENT_MAX_AGE)) / ageStepMs() * ageStepMs();
+    }
+
+    /** The time at which an event becomes too old; {@link Long#MAX_VALUE} if it never does. */
+    public long agesAtMs(long eventMs) {
+        return erasesByAge()
+                ? (eventMs / ageStepMs() + 1) * ageStepMs() + number(Setting.EVENT_MAX_AGE)
+                : Long.MAX_VALUE;
+    }
+
+    public boolean erasesByAge() {
+        return number(Setting.EVENT_MAX_AGE) != Units.NONE;
+    }
+
+    /** Events go together by days, hours, minutes or seconds, so that mostly whole files go. */
+    private long ageStepMs() {
+        long tenthMs = number(Setting.EVENT_MAX_AGE) / 10;
+        return tenthMs >= 86_400_000
+                ? 86_400_000
+                : tenthMs >= 3_600_000 ? 3_600_000 : tenthMs >= 60_000 ? 60_000 : 1_000;
+    }
+
     public long chunkDurationMs() {
         return number(Setting.CHUNK_DURATION);
     }

@@ -238,7 +238,8 @@ final class Feed {
 
     private void addData(Slice all) {
         int from = all.from();
-        for (Slice kept : all.isEmpty() ? List.<Slice>of() : sieve == null ? List.of(all) : sieve.keep(List.of(all))) {
+        for (Slice kept :
+                all.isEmpty() ? List.<Slice>of() : sieve == null ? withoutBlanks(all) : sieve.keep(List.of(all))) {
             skip(new Slice(all.chunk(), from, kept.from()), kept.from() - from);
             addKept(kept);
             events += kept.count();
@@ -246,6 +247,24 @@ final class Feed {
             from = kept.to();
         }
         skip(new Slice(all.chunk(), from, all.to()), all.to() - from);
+    }
+
+    static boolean isBlank(Slice events, int number) {
+        return ReservedType.isErased(events.chunk().type(events.from() + number));
+    }
+
+    private static List<Slice> withoutBlanks(Slice all) {
+        List<Slice> runs = new ArrayList<>(1);
+        int from = 0;
+        for (int i = 0; i <= all.count(); i++) {
+            if (i == all.count() || isBlank(all, i)) {
+                if (i > from) {
+                    runs.add(new Slice(all.chunk(), all.from() + from, all.from() + i));
+                }
+                from = i + 1;
+            }
+        }
+        return runs;
     }
 
     /** The notice of a collection is both an event and a gap: a group delivers it, or stops before it. */

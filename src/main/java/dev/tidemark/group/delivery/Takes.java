@@ -115,6 +115,9 @@ final class Takes {
     private @Nullable Throwable failure;
 
     private long failedAsk;
+    /** The erasures that the pages know of. */
+    private long erasures;
+
     private long placedMs;
     private long usedMs;
     private long alarmMs = Long.MAX_VALUE;
@@ -260,6 +263,10 @@ final class Takes {
     void serve() {
         if (reading || waiting.isEmpty() || !ledger.has(group)) {
             return;
+        }
+        if (erasures != ledger.source.erasures()) {
+            erasures = ledger.source.erasures();
+            dropPages();
         }
         verbs.expire();
         usedMs = ledger.ports.nowMs();
@@ -432,6 +439,12 @@ final class Takes {
                 return null;
             }
             fetched = found.events;
+            List<Position> blanks = ids.stream()
+                    .filter(id -> fetched.containsKey(id) && Feed.isBlank(Objects.requireNonNull(fetched.get(id)), 0))
+                    .toList();
+            if (!blanks.isEmpty()) {
+                var unused = verbs.settle(Settle.of(Settle.Verb.ACK, take.consumer(), blanks));
+            }
             if (group.settings.stopsAtGap()) {
                 // The due events before a loss are delivered first.
                 verbs.stopAt(found.gone.headMap(offer.due().get(0).id, true));

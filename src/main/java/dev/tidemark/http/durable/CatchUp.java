@@ -2,6 +2,8 @@ package dev.tidemark.http.durable;
 
 import dev.tidemark.event.ContentType;
 import dev.tidemark.event.Limits;
+import dev.tidemark.event.ReservedType;
+import dev.tidemark.event.chunk.Slice;
 import dev.tidemark.event.id.Problem;
 import dev.tidemark.http.exchange.Accept;
 import dev.tidemark.http.exchange.Exchange;
@@ -17,6 +19,7 @@ import io.vertx.core.Future;
 import io.vertx.core.MultiMap;
 import io.vertx.core.Promise;
 import io.vertx.core.http.HttpHeaders;
+import java.util.List;
 import java.util.function.Consumer;
 
 /**
@@ -48,6 +51,8 @@ final class CatchUp {
     private final Promise<CatchUp> collected = Promise.promise();
     private boolean upToDate;
     private boolean lacksRestOfBody;
+    /** Tells the data from that between the same offsets before an erasure. */
+    private long erased;
 
     private CatchUp(LiveRead.Asked asked, long enoughBytes, Lease room) {
         exchange = asked.exchange();
@@ -117,6 +122,7 @@ final class CatchUp {
             if (!page.cursor().generation().equals(start.cursor().generation())) {
                 throw Problem.noStream(reader.stream.name());
             }
+            countErased(page.events());
             if (reader.take(page.events(), page.gaps(), data, enoughBytes) || reader.obstacle() != null) {
                 collected.complete(this);
             } else if (page.end()) {
@@ -131,6 +137,17 @@ final class CatchUp {
                 exchange.later(() -> step(Future.succeededFuture(scan), this::next));
             }
         });
+    }
+
+    private void countErased(List<Slice> events) {
+        if (!events.isEmpty() && data.events() == 0 && reader.after() == null) {
+            erased += events.get(0).chunk().ordinal(events.get(0).from()) - 1;
+        }
+        for (Slice slice : events) {
+            for (int i = slice.from(); i < slice.to(); i++) {
+                erased += ReservedType.isErased(slice.chunk().type(i)) ? 1 : 0;
+            }
+        }
     }
 
     private void end(Consumer<CatchUp> then) {
@@ -161,8 +178,8 @@ final class CatchUp {
         if (!exchange.peer.intake.admitsResponse(data.length())) {
             throw exchange.peer.intake.clients().refusal(MemoryUse.RESPONSES);
         }
-        String tag =
-                "\"" + start + ":" + reader.offset() + (reader.isClosed() ? ":c" : "") + (upToDate ? ":u" : "") + "\"";
+        String tag = "\"" + start + ":" + reader.offset() + (reader.isClosed() ? ":c" : "") + (upToDate ? ":u" : "")
+                + (erased == 0 ? "" : ":e" + erased + "-" + data.events()) + "\"";
         writePlace().set(HttpHeaders.ETAG, tag);
         String known = RequestHeader.joined(exchange.request.headers(), RequestHeader.IF_NONE_MATCH);
         if (known != null && known.contains(tag)) {

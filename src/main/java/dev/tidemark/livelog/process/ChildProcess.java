@@ -348,6 +348,17 @@ final class ChildProcess {
             }
 
             @Override
+            public Future<String> rewriteAsCommands() {
+                return answer(
+                                running.socket(),
+                                Request.cmd(Command.CONFIG)
+                                        .arg("SET")
+                                        .arg("aof-use-rdb-preamble")
+                                        .arg("no"))
+                        .compose(set -> set.contains("OK") ? rewrite() : Future.succeededFuture(""));
+            }
+
+            @Override
             public Future<String> persistence() {
                 return answer(running.socket(), Request.cmd(Command.INFO).arg("persistence"));
             }

@@ -3,6 +3,7 @@ package dev.tidemark.livelog.process;
 import dev.tidemark.runtime.Clock;
 import io.vertx.core.Future;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.BooleanSupplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -25,6 +26,11 @@ public final class Scrubbing {
         /** The answer to {@code BGREWRITEAOF}. */
         Future<String> rewrite();
 
+        /** The same as {@link #rewrite}, with commands alone from now on. A snapshot would keep the trimmed entries of a partly used node. */
+        default Future<String> rewriteAsCommands() {
+            return rewrite();
+        }
+
         /** The answer to {@code INFO persistence}. */
         Future<String> persistence();
 
@@ -41,7 +47,10 @@ public final class Scrubbing {
     private volatile long scrubbed;
 
     private volatile long scrubbing;
+    private volatile long failed;
     private volatile long notBeforeNs;
+    /** The value of {@link #deletions} after the last sweep; 0 if there was none. */
+    private volatile long erased;
 
     /** @param withinMs {@code erase_within} */
     public Scrubbing(Redis redis, long withinMs, Clock clock) {
@@ -56,17 +65,25 @@ public final class Scrubbing {
         deletions.incrementAndGet();
     }
 
+    /** Notes that erased events were trimmed, and asks for a rewrite now. The result tells whether that has ended. */
+    public BooleanSupplier erased() {
+        erased = Long.MAX_VALUE;
+        long needed = deletions.incrementAndGet();
+        erased = needed;
+        return () -> scrubbed >= needed;
+    }
+
     /** Begins a rewrite if one is due, or checks the one under way. Asks Redis nothing otherwise. */
     public Future<?> look() {
         long before = deletions.get();
         if (scrubbing > scrubbed) {
             return redis.persistence().compose(this::check);
         }
-        if (before == scrubbed || clock.monotonicNs() - notBeforeNs < 0) {
+        if (before == scrubbed || (clock.monotonicNs() - notBeforeNs < 0 && erased <= Math.max(scrubbed, failed))) {
             return Future.succeededFuture();
         }
         // Redis refuses while a rewrite runs that may have begun before the deletion.
-        return redis.rewrite()
+        return (erased > 0 ? redis.rewriteAsCommands() : redis.rewrite())
                 .onSuccess(answer -> scrubbing = answer.contains("rewriting started") ? before : scrubbed);
     }
 
@@ -81,6 +98,7 @@ public final class Scrubbing {
             return redis.removeLeftovers();
         }
         LOG.warn("Redis couldn't write its append-only file anew; deleted streams stay in there until it can");
+        failed = scrubbing;
         scrubbing = scrubbed;
         notBeforeNs = clock.monotonicNs() + Math.min(pauseNs, FIRST_PAUSE_MS_MAX * 1_000_000);
         return Future.succeededFuture();

@@ -111,7 +111,8 @@ public final class StreamVerification implements Verification {
             liveAfter = Position.ZERO;
         }
         List<Event> folded = page.events().stream()
-                .filter(event -> !event.id().isAfter(watermark))
+                .filter(event -> !event.id().isAfter(watermark)
+                        && !source.stream().erasure().covers(event.id()))
                 .sorted(Comparator.comparing(Event::id))
                 .toList();
         if (folded.isEmpty()) {

@@ -61,7 +61,7 @@ final class Delivery {
     private void give(List<Slice> events) {
         if (!events.isEmpty() && !owner.isClosed()) {
             through = events.get(events.size() - 1).last();
-            subscriber.events(events);
+            subscriber.events(source.stream().erasure().forReader(events));
         }
     }
 

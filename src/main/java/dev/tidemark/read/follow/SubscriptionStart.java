@@ -136,7 +136,7 @@ public record SubscriptionStart(
     }
 
     private static Gap reset(StreamSource source) {
-        Position earliest = source.archive().earliest();
+        Position earliest = source.earliestArchived();
         Position through = earliest.equals(Position.ZERO) ? Position.ZERO : EventId.lastBelow(earliest);
         return new Gap(Position.ZERO, through, Gap.Reason.RESET);
     }

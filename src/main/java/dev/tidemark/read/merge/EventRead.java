@@ -2,6 +2,7 @@ package dev.tidemark.read.merge;
 
 import dev.tidemark.archive.ArchivePage;
 import dev.tidemark.event.Event;
+import dev.tidemark.event.ReservedType;
 import dev.tidemark.event.id.EventId;
 import dev.tidemark.event.id.Gap;
 import dev.tidemark.event.id.Position;
@@ -21,7 +22,18 @@ public final class EventRead {
         if (source.isDeleted()) {
             return Future.failedFuture(source.deleted());
         }
-        return source.open().compose(opened -> find(source, id, opened));
+        if (source.stream().erasure().singles().containsKey(id)) {
+            return erased(source, id);
+        }
+        return source.open()
+                .compose(opened -> find(source, id, opened))
+                .compose(event ->
+                        ReservedType.isErased(event.type()) ? erased(source, id) : Future.succeededFuture(event));
+    }
+
+    private static Future<Event> erased(StreamSource source, Position id) {
+        return Future.failedFuture(
+                new Problem(Problem.Kind.EXPIRED, "event " + source.generation().idText(id) + " was erased"));
     }
 
     private static Future<Event> find(StreamSource source, Position id, boolean opened) {
@@ -92,11 +104,13 @@ public final class EventRead {
                     Problem.Kind.DAMAGED,
                     "event " + source.generation().idText(id) + " lies in a damaged part of the archive");
         }
-        Position earliest = source.archive().earliest();
-        return new Problem(
-                        Problem.Kind.EXPIRED,
-                        "event " + source.generation().idText(id) + " is gone: "
-                                + gap.reason().text())
-                .with("earliest", source.generation().idText(earliest));
+        Position earliest = source.earliestArchived();
+        Problem gone = new Problem(
+                Problem.Kind.EXPIRED,
+                "event " + source.generation().idText(id) + " is gone: "
+                        + gap.reason().text());
+        return earliest.equals(Position.ZERO)
+                ? gone
+                : gone.with("earliest", source.generation().idText(earliest));
     }
 }

@@ -17,7 +17,7 @@ public final class IdleTail {
     public static Future<Optional<TailAnswer>> read(StreamSource source, int n, long bytesMax) {
         Position last = source.archive().watermark();
         List<Slice> kept = Slice.after(
-                source.stream().idleTail(), source.archive().earliest().previous());
+                source.stream().idleTail(), source.earliestArchived().previous());
         if (endsAt(kept, last) && isEnough(source, kept, n)) {
             source.gave(ReadFigures.Place.MEMORY, Math.min(n, Slice.count(kept)));
             return Future.succeededFuture(answer(source, kept, n, true, bytesMax));
@@ -27,7 +27,7 @@ public final class IdleTail {
         return TailRead.further(source, read, List.of(), Math.max(1, n), bytesMax, true)
                 .map(deep -> {
                     List<Slice> events = deep.events();
-                    if (last.equals(Position.ZERO) && deep.complete()) {
+                    if (last.equals(source.horizon()) && deep.complete()) {
                         return Optional.of(TailRead.fitted(source, events, true, source.cursor(last), bytesMax));
                     }
                     if (!endsAt(events, last)) {
@@ -50,7 +50,7 @@ public final class IdleTail {
     /** True if these are as many as wanted, or all that retention has left. */
     private static boolean isEnough(StreamSource source, List<Slice> events, int n) {
         return Slice.count(events) >= n
-                || (events.get(0).first().equals(source.archive().earliest()) && !source.mayLackSome());
+                || (events.get(0).first().equals(source.earliestArchived()) && !source.mayLackSome());
     }
 
     private static Optional<TailAnswer> answer(

@@ -18,7 +18,7 @@ public final class LengthRead {
 
     private static Future<Long> count(StreamSource source) {
         Position watermark = source.watermark();
-        long archived = source.archive().events();
+        long archived = source.archivedEvents();
         StreamSnapshot snapshot = source.snapshot();
         if (!source.watermark().equals(watermark) || !snapshot.isOpen()) {
             // A fold has moved events to the archive meanwhile, or the stream was closed again because nobody used it.

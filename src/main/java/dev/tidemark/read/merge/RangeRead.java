@@ -248,7 +248,14 @@ public final class RangeRead implements Reads.Scan {
         List<Gap> gaps = page.gaps().isEmpty()
                 ? page.gaps()
                 : page.gaps().stream().filter(this::hasRoom).toList();
-        return new ReadPage(page.events(), gaps, read.cursor(cursorMax), end, bounded, complete, source.takeSkipped());
+        return new ReadPage(
+                source.stream().erasure().forReader(page.events()),
+                gaps,
+                read.cursor(cursorMax),
+                end,
+                bounded,
+                complete,
+                source.takeSkipped());
     }
 
     /** False for the rest of a gap that a reader has passed: a cursor can't name the positions behind a millisecond's last id. */

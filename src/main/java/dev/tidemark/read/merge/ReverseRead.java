@@ -210,6 +210,11 @@ public final class ReverseRead implements PagedRead {
     // ---- the archive
 
     private Future<MergePage> takeArchive(PageBuilder page) {
+        if (!before.previous().isAfter(source.horizon())) {
+            given = before;
+            before = after.next();
+            return bottom(page);
+        }
         Position from = Position.max(after, source.removedThrough());
         long skippedBefore = source.skippedBytes();
         return source.archivedReverse(before, from.next(), page.eventsRoom(), page.bytesRoom())

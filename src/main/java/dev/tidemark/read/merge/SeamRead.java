@@ -76,9 +76,9 @@ public final class SeamRead {
             first = first(snapshot, watermark);
         }
         long liveEvents = isAdopted ? unfolded(snapshot, watermark) : liveEvents(source, snapshot, live);
-        long archivedEvents = archive.events();
+        long archivedEvents = source.archivedEvents();
         return new Seam(
-                earliest(archive, first),
+                earliest(source, first),
                 Position.min(watermark, archive.shownWatermark()),
                 first,
                 snapshot.isOpen() ? snapshot.frontier() : watermark,
@@ -96,7 +96,8 @@ public final class SeamRead {
                 losses(source),
                 source.stream().id().generation(),
                 List.of(),
-                source.stream().finish());
+                source.stream().finish(),
+                Seam.Erased.of(source.stream().erasure()));
     }
 
     private static long appended(StreamSource source, StreamSnapshot snapshot) {
@@ -151,12 +152,15 @@ public final class SeamRead {
     }
 
     public static Position earliest(StreamSource source) {
-        return earliest(source.archive(), first(source.snapshot(), Position.ZERO));
+        return earliest(source, first(source.snapshot(), Position.ZERO));
     }
 
-    private static Position earliest(ArchiveReader archive, Position firstLive) {
-        Position archived = archive.earliest();
-        return archived.equals(Position.ZERO) ? firstLive : archived;
+    private static Position earliest(StreamSource source, Position firstLive) {
+        Position archived = source.earliestArchived();
+        Position horizon = source.horizon();
+        return !archived.equals(Position.ZERO)
+                ? archived
+                : horizon.equals(Position.ZERO) ? firstLive : first(source.snapshot(), horizon);
     }
 
     private static Position first(StreamSnapshot snapshot, Position after) {

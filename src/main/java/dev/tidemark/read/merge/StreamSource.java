@@ -4,11 +4,13 @@ import com.google.errorprone.annotations.CanIgnoreReturnValue;
 import dev.tidemark.archive.ArchiveException;
 import dev.tidemark.archive.ArchivePage;
 import dev.tidemark.archive.ArchiveReader;
+import dev.tidemark.event.Erasure;
 import dev.tidemark.event.chunk.Slice;
 import dev.tidemark.event.filter.Filter;
 import dev.tidemark.event.filter.Sieve;
 import dev.tidemark.event.filter.Skipped;
 import dev.tidemark.event.id.Cursor;
+import dev.tidemark.event.id.EventId;
 import dev.tidemark.event.id.Gap;
 import dev.tidemark.event.id.Generation;
 import dev.tidemark.event.id.Position;
@@ -272,10 +274,61 @@ public class StreamSource {
                         + "' can't be reached; what is in memory and archive can still be read");
     }
 
+    /** The last of the erased old events; {@link Position#ZERO} if there is none. */
+    public Position horizon() {
+        return stream.erasure().through();
+    }
+
+    /** The oldest archived event above the horizon, or for a moment a position just before it; {@link Position#ZERO} if there is none. */
+    public Position earliestArchived() {
+        Erasure.Horizon erased = stream.erasure().horizon();
+        Position stored = archive.earliest();
+        if (erased.stamp() == 0 || stored.isAfter(erased.last())) {
+            return stored;
+        }
+        return watermark().isAfter(erased.last())
+                ? Position.max(erased.next(), EventId.firstAbove(erased.last()))
+                : Position.ZERO;
+    }
+
+    /** Number of archived events above the horizon. */
+    long archivedEvents() {
+        long erased = stream.erasure().horizon().events();
+        if (erased == 0) {
+            return archive.events();
+        }
+        long ever = archive.count().stripes().values().stream()
+                .mapToLong(stripe -> stripe.uncounted() + stripe.events())
+                .sum();
+        return Math.min(archive.events(), Math.max(0, ever - erased));
+    }
+
+    /** To readers, the events up to the horizon have expired. */
+    private List<Gap> removed() {
+        List<Gap> files = archive.removed();
+        Position horizon = horizon();
+        if (horizon.equals(Position.ZERO)) {
+            return files;
+        }
+        Position expired = files.stream()
+                .filter(gap -> gap.reason() == Gap.Reason.EXPIRED)
+                .map(Gap::to)
+                .reduce(horizon, Position::max);
+        return Stream.concat(
+                        Stream.of(new Gap(Position.ZERO, expired, Gap.Reason.EXPIRED)),
+                        files.stream().flatMap(gap -> gap.within(expired, Position.MAX).stream()))
+                .toList();
+    }
+
+    /** See {@link ArchiveReader#eventsThrough}. */
+    public Future<Long> eventsThrough(Position event) {
+        return on(archive.isFar(event.previous()), () -> archive.eventsThrough(event));
+    }
+
     /** The parts between two positions that are gone with the oldest files of the archive. */
     List<Gap> removed(Position after, Position through) {
         List<Gap> within = new ArrayList<>(0);
-        for (Gap gap : archive.removed()) {
+        for (Gap gap : removed()) {
             gap.within(after, through).ifPresent(within::add);
         }
         return within;
@@ -283,7 +336,7 @@ public class StreamSource {
 
     /** The position up to which everything is gone with the oldest files of the archive; {@link Position#ZERO} if nothing is. */
     Position removedThrough() {
-        List<Gap> removed = archive.removed();
+        List<Gap> removed = removed();
         return removed.isEmpty()
                 ? Position.ZERO
                 : removed.get(removed.size() - 1).to();
@@ -291,7 +344,7 @@ public class StreamSource {
 
     /** The position up to which retention has pruned the archive; {@link Position#ZERO} if it never has. */
     public Position prunedThrough() {
-        return archive.removed().stream()
+        return removed().stream()
                 .filter(gap -> gap.reason() == Gap.Reason.EXPIRED)
                 .map(Gap::to)
                 .findFirst()

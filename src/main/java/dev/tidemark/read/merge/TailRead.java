@@ -1,5 +1,6 @@
 package dev.tidemark.read.merge;
 
+import dev.tidemark.event.Erasure;
 import dev.tidemark.event.chunk.Chunk;
 import dev.tidemark.event.chunk.Pinned;
 import dev.tidemark.event.chunk.Slice;
@@ -70,7 +71,7 @@ public final class TailRead {
         return new Cut(
                 // Retention may have removed some of these events from the archive.
                 Slice.after(
-                        snapshot.newest(n - taken), source.archive().earliest().previous()),
+                        snapshot.newest(n - taken), source.earliestArchived().previous()),
                 provisional.subList(provisional.size() - taken, provisional.size()),
                 new ReaderPlace(snapshot.end(), provisional.isEmpty() ? List.of() : snapshot.arrived()),
                 snapshot.floor());
@@ -89,7 +90,8 @@ public final class TailRead {
         int held = Slice.count(events);
         source.gave(Place.MEMORY, held);
         int missing = n - held;
-        StartLoss loss = source.stream().lossAtStart();
+        StartLoss lost = source.stream().lossAtStart();
+        StartLoss loss = lost == null || lost.through().isBefore(source.horizon()) ? null : lost;
         // Events between the frontier and a higher floor are in neither part of the cut.
         boolean joins = missing == 0
                 || !cut.floor.isAfter(cut.end.through())
@@ -133,9 +135,9 @@ public final class TailRead {
 
     /** True if there are no events below those from memory. */
     private static boolean holdsAll(StreamSource source, Cut cut) {
-        return cut.floor.equals(Position.ZERO)
+        return !cut.floor.isAfter(source.horizon())
                 || (!cut.settled.isEmpty()
-                        && cut.settled.get(0).first().equals(source.archive().earliest())
+                        && cut.settled.get(0).first().equals(source.earliestArchived())
                         && !source.mayLackSome());
     }
 
@@ -193,7 +195,9 @@ public final class TailRead {
                 && (problem.kind() == Problem.Kind.UNAVAILABLE || problem.kind() == Problem.Kind.DAMAGED);
     }
 
-    static TailAnswer fitted(StreamSource source, List<Slice> events, boolean complete, Cursor cursor, long bytesMax) {
+    static TailAnswer fitted(StreamSource source, List<Slice> found, boolean complete, Cursor cursor, long bytesMax) {
+        Erasure erasure = source.stream().erasure();
+        List<Slice> events = erasure.isEmpty() ? found : erasure.forReader(Slice.after(found, erasure.through()));
         List<Slice> fitting = fitting(events, bytesMax);
         if (spannedBytes(fitting) > TailAnswer.SMALL_BYTES_MAX) {
             source.need(Pinned.bytes(fitting));

@@ -21,6 +21,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
+import java.util.stream.Stream;
 
 /** The named checks of {@code /health/ready}. Any thread. */
 public final class HealthChecks implements Health {
@@ -105,6 +106,13 @@ public final class HealthChecks implements Health {
         List<String> lagging = shard.collections().warnings();
         if (!lagging.isEmpty()) {
             checks.add(warned("collections", lagging));
+        }
+        List<String> unswept = Stream.of(
+                        shard.sweeper().warning(), shard.aging().warning())
+                .filter(one -> !one.isEmpty())
+                .toList();
+        if (!unswept.isEmpty()) {
+            checks.add(warned("erasures", unswept));
         }
         List<String> groups = shard.groups().warnings();
         if (!groups.isEmpty()) {

@@ -38,6 +38,10 @@ final class ServerMetrics {
         folds(shard.foldFigures());
         reads(shard.reads());
         out.gauge(
+                "tidemark_erase_lag_seconds",
+                "Age of the oldest erasure whose events may still be in files",
+                shard.sweeper().lagMs() / 1e3);
+        out.gauge(
                 "tidemark_collect_lag_seconds",
                 "Age of the oldest event or source that waits for a collection",
                 shard.collections().lagMs() / 1e3);

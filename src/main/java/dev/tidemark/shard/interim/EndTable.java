@@ -115,7 +115,14 @@ public final class EndTable implements YoungStreams {
         boolean isDoubted =
                 end.count().lost() > 0 || end.stripes().get(0).archived().once().isAfter(last);
         return new Young(
-                found.record(), last, end.finish(), isDoubted, end.figures().bytes(), Long.MAX_VALUE, Long.MAX_VALUE);
+                found.record(),
+                Position.ZERO,
+                last,
+                end.finish(),
+                isDoubted,
+                end.figures().bytes(),
+                Long.MAX_VALUE,
+                Long.MAX_VALUE);
     }
 
     @Override

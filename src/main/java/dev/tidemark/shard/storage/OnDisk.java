@@ -9,6 +9,7 @@ import dev.tidemark.archive.shared.SharedQueue;
 import dev.tidemark.catalog.Catalog;
 import dev.tidemark.catalog.RecordStore;
 import dev.tidemark.catalog.StreamRecord;
+import dev.tidemark.erase.Places;
 import dev.tidemark.event.id.Position;
 import dev.tidemark.event.id.StreamId;
 import dev.tidemark.fold.ArchiveStreamStore;
@@ -304,6 +305,11 @@ public class OnDisk implements Storage {
     @Override
     public Position kept(LiveStream stream) {
         return Position.min(fold.status(stream).watermark(), prunable().of(stream.id()));
+    }
+
+    @Override
+    public Places newPlaces() {
+        return new SweptPlaces(this, ground, store, scrubbing);
     }
 
     private void removed(StreamId stream, int stripes) {

@@ -5,6 +5,7 @@ import dev.tidemark.archive.ArchiveReader;
 import dev.tidemark.catalog.Catalog;
 import dev.tidemark.catalog.FormatGate;
 import dev.tidemark.catalog.RecordStore;
+import dev.tidemark.erase.Places;
 import dev.tidemark.event.id.Position;
 import dev.tidemark.event.id.StreamId;
 import dev.tidemark.fold.FoldFigures;
@@ -39,6 +40,7 @@ import io.vertx.core.Future;
 import io.vertx.core.Vertx;
 import java.util.Optional;
 import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The place of a shard's events after Redis, and of the records of its streams. The shard's state chooses one of four kinds, once:
@@ -142,6 +144,11 @@ public interface Storage extends LastOwner {
     /** See {@link dev.tidemark.group.JournalLog#hold}. */
     default Future<Boolean> hold(LiveStream journal, Position first) {
         return Future.succeededFuture(true);
+    }
+
+    /** Null for an interim owner, which erases nothing. */
+    default @Nullable Places newPlaces() {
+        return null;
     }
 
     // ---- figures

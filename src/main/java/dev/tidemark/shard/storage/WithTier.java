@@ -243,7 +243,8 @@ public class WithTier extends OnDisk {
                         ((KeeperStream) stream).record().revision(),
                         stream.archiveCut().segments(),
                         Position.ZERO,
-                        stream.prunableThrough()));
+                        stream.prunableThrough(),
+                        stream.erasure().through()));
             }
             if (isYoung) {
                 young.source().ifPresent(sources::add);

@@ -310,7 +310,8 @@ final class YoungQueue {
                         0,
                         queue.inTier().cut(),
                         queue.inTier().awaited(),
-                        Position.MAX));
+                        Position.MAX,
+                        Position.ZERO));
     }
 
     /** See {@link TierSync.Ports#withYoung}. */

@@ -48,7 +48,10 @@ final class SegmentRetention {
     int expired(TierUpload.Source stream, SegmentChain segments, Position localBegin) {
         // Journals and the shared queue have no limits. Their cut tells what is outdated.
         boolean isHidden = stream.id().name().isHidden();
-        if (!isHidden && !stream.settings().prunesArchive() && stream.cut().equals(Position.ZERO)) {
+        if (!isHidden
+                && !stream.settings().prunesArchive()
+                && stream.cut().equals(Position.ZERO)
+                && stream.erased().equals(Position.ZERO)) {
             return 0;
         }
         Position bound = isHidden ? stream.cut() : Position.min(localBegin, stream.prunable());
@@ -63,6 +66,9 @@ final class SegmentRetention {
         }
         unread = null;
         int gone = isHidden ? free : overLimits(stream, segments, free);
+        while (gone < free && !segments.parts().get(gone).range().through().isAfter(stream.erased())) {
+            gone++;
+        }
         return unread == null ? gone : UNDECIDED;
     }
 

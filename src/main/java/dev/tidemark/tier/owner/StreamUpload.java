@@ -70,7 +70,9 @@ final class StreamUpload {
     // ---- without I/O
 
     private boolean filesExpire() {
-        return source.settings().prunesArchive() || id().name().isJournal();
+        return source.settings().prunesArchive()
+                || id().name().isJournal()
+                || !source.erased().equals(Position.ZERO);
     }
 
     private boolean isRecorded() {

@@ -36,6 +36,7 @@ public final class Tier {
     public static final String NEEDED = "needs-tier";
 
     public final TierUpload upload;
+    public final TierSweep sweep;
     public final TierFigures figures;
 
     /**
@@ -68,6 +69,7 @@ public final class Tier {
                 store, Math.min(CACHE_BYTES_MAX, Runtime.getRuntime().maxMemory() / CACHE_HEAP_SHARE / servers));
         figures = new TierFigures(clock, pace.maxLagMs());
         objects = new TierObjects(store, index, owner, data, clock, figures);
+        sweep = new TierSweep(objects, index);
         upload = new TierUpload(objects, sources, moved, clock, pace, figures);
     }
 

@@ -6,6 +6,8 @@ import dev.tidemark.archive.ArchiveReader;
 import dev.tidemark.archive.CopiedPages;
 import dev.tidemark.archive.FileRule;
 import dev.tidemark.archive.data.Disk;
+import dev.tidemark.catalog.RecordText;
+import dev.tidemark.event.Erasure;
 import dev.tidemark.event.id.Gap;
 import dev.tidemark.event.id.Position;
 import dev.tidemark.event.id.StreamId;
@@ -343,6 +345,8 @@ class TierObjects {
         try {
             ArchiveCopy copy = archive.copy(after);
             copy.follow(segments.through());
+            Erasure erasure = RecordText.erasureIn(recordOf(archive));
+            copy.blank(erasure);
             if (settings.archiveMaxAgeMs() != Units.NONE) {
                 // A move or an import brings many days at once.
                 FileRule files = new FileRule(settings.roll(), Objects.requireNonNull(objects.generation()));
@@ -358,12 +362,15 @@ class TierObjects {
             if (!packer.through().isAfter(segments.through()) || (replaces && !copy.hasAllOfEarlier())) {
                 return null;
             }
-            StreamObjects.Range range = new StreamObjects.Range(after, packer.through(), writer.epoch());
+            StreamObjects.Range range =
+                    new StreamObjects.Range(after, packer.through(), writer.epoch()).blanked(erasure);
             ObjectStore.Stored stored = new ObjectStore.Stored(objects.segment(range), Files.size(file));
             // The shared queue may have begun a newer format since its record was stored.
             writer.admit(Math.max(
                     packer.format(),
-                    StreamObjects.isOfQueue(objects.folder()) ? FormatMark.neededFor(recordOf(archive)) : 1));
+                    range.stamp() > 0 || StreamObjects.isOfQueue(objects.folder())
+                            ? FormatMark.neededFor(recordOf(archive))
+                            : 1));
             figures.sends(stored.bytes());
             try {
                 writer.put(stored.name(), file);

@@ -100,6 +100,7 @@ public final class TierUpload {
      * @param cut segments up to here go; see {@link dev.tidemark.stream.ArchiveCut}
      * @param awaited events up to here are uploaded at the next beat
      * @param prunable see {@link dev.tidemark.stream.LiveStream#prunableThrough}
+     * @param erased the horizon
      */
     public record Source(
             StreamId id,
@@ -108,14 +109,15 @@ public final class TierUpload {
             long revision,
             Position cut,
             Position awaited,
-            Position prunable) {
+            Position prunable,
+            Position erased) {
         public Source(
                 StreamId id,
                 StreamSettings settings,
                 Supplier<? extends ArchiveReader> archive,
                 long revision,
                 Position cut) {
-            this(id, settings, archive, revision, cut, Position.ZERO, Position.MAX);
+            this(id, settings, archive, revision, cut, Position.ZERO, Position.MAX, Position.ZERO);
         }
 
         /** A stream that applies its limits itself. */

@@ -5,9 +5,11 @@ import dev.tidemark.archive.ArchiveCount;
 import dev.tidemark.archive.ArchiveException;
 import dev.tidemark.archive.ArchivePage;
 import dev.tidemark.archive.ArchiveReader;
+import dev.tidemark.archive.CopiedBlocks;
 import dev.tidemark.archive.CopiedPages;
 import dev.tidemark.archive.StreamCheck;
 import dev.tidemark.archive.StripeCount;
+import dev.tidemark.event.Erasure;
 import dev.tidemark.event.chunk.Chunk;
 import dev.tidemark.event.chunk.ChunkBuilder;
 import dev.tidemark.event.filter.Sieve;
@@ -17,8 +19,11 @@ import dev.tidemark.event.id.Position;
 import dev.tidemark.tier.ObjectStore;
 import dev.tidemark.tier.StreamObjects;
 import dev.tidemark.tier.owner.TierIndex.Copied;
+import dev.tidemark.tier.segment.BlankedSegment;
 import dev.tidemark.tier.segment.SegmentBlocks;
 import dev.tidemark.tier.segment.SegmentCache;
+import dev.tidemark.tier.segment.SegmentChain;
+import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Function;
@@ -199,19 +204,20 @@ final class TieredArchive implements ArchiveReader {
     }
 
     /** Reads from the place that has the events. If local files have left meanwhile, the page may lack theirs, and is read again.
-     * The same holds if retention has removed a segment under the read. */
+     * The same holds if retention or a sweep has removed a segment under the read. */
     private ArchivePage read(Function<Position, ArchivePage> from) {
         local.open();
         while (true) {
             Position begin = localBegin();
-            Position pruned = index.of(stream).segments().skipped();
+            SegmentChain before = index.of(stream).segments();
             try {
                 ArchivePage page = from.apply(begin);
                 if (begin.equals(localBegin())) {
                     return page;
                 }
             } catch (ArchiveException e) {
-                if (pruned.equals(index.of(stream).segments().skipped())) {
+                SegmentChain now = index.of(stream).segments();
+                if (before.skipped().equals(now.skipped()) && stamps(before) == stamps(now)) {
                     throw e;
                 }
             }
@@ -281,6 +287,41 @@ final class TieredArchive implements ArchiveReader {
     private boolean hasOlder(Position localBegin, Position from) {
         CopiedPages.Start start = start(localBegin);
         return isUnknown(localBegin) || (start != null && !from.isAfter(localBegin));
+    }
+
+    private static long stamps(SegmentChain segments) {
+        return segments.parts().stream().mapToLong(part -> part.range().stamp()).sum();
+    }
+
+    @Override
+    public long eventsThrough(Position event) {
+        if (segmentAfter(event.previous()) == null) {
+            return local.eventsThrough(event);
+        }
+        SegmentBlocks blocks = new SegmentBlocks(index.of(stream).segments(), cache);
+        CopiedBlocks.Place place = blocks.placeAfter(event.previous());
+        byte[] part = place == null ? null : blocks.read(place);
+        if (part == null) {
+            throw new ArchiveException(ArchiveException.Kind.DAMAGED, "the tier's copy of " + event + " is damaged");
+        }
+        return ArchiveCopy.eventsThrough(event, part);
+    }
+
+    @Override
+    public @Nullable Supplier<byte[]> copiedBlankedSegment(Position after, Erasure erasure) {
+        SegmentChain.Part part =
+                segmentAfter(after) == null ? null : index.of(stream).segments().after(after);
+        if (part == null || part.range().blanked(erasure).equals(part.range())) {
+            return copiedSegment(after);
+        }
+        BlankedSegment blanked = new BlankedSegment(cache, part, erasure);
+        return () -> {
+            try {
+                return blanked.next();
+            } catch (IOException e) {
+                throw SegmentBlocks.away(e);
+            }
+        };
     }
 
     private Chunk noEvents() {

@@ -89,6 +89,12 @@ public final class Segment {
         return foot.blocks().get(block).last();
     }
 
+    /** A block as the foot describes it, for another place. */
+    Block movedTo(int block, long at) {
+        Block old = foot.blocks().get(block);
+        return new Block(old.first(), old.last(), old.count(), at);
+    }
+
     /** The place where a block begins, and so the end of the one before. */
     long at(int block) {
         return block < blocks() ? foot.blocks().get(block).at() : blocksEnd;

@@ -10,7 +10,9 @@ import java.util.Collection;
 import java.util.Collections;
 import java.util.Comparator;
 import java.util.Deque;
+import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.NavigableMap;
 import java.util.PriorityQueue;
 import java.util.TreeMap;
@@ -36,7 +38,13 @@ public record SegmentChain(List<Part> parts, Position skipped) {
      * @param sameLiveLog true if all owners had the same live log. An older epoch then counts where newer ones have nothing, because an owner may
      *     have trimmed by that segment before a shorter one arrived. Single servers may have different events, which must not be mixed.
      */
-    public static SegmentChain of(Collection<Part> all, boolean sameLiveLog) {
+    public static SegmentChain of(Collection<Part> stored, boolean sameLiveLog) {
+        Map<Range, Part> newest = new LinkedHashMap<>();
+        stored.forEach(part -> newest.merge(
+                new Range(part.range.after(), part.range.through(), part.range.epoch()),
+                part,
+                (one, other) -> one.range.stamp() > other.range.stamp() ? one : other));
+        Collection<Part> all = newest.values();
         if (all.stream().limit(1).anyMatch(part -> StreamObjects.isOfQueue(part.object.name()))) {
             return ofNewestOwner(all);
         }
@@ -192,6 +200,12 @@ public record SegmentChain(List<Part> parts, Position skipped) {
             from--;
         }
         return from(from);
+    }
+
+    /** The chain with another copy of one segment. */
+    public SegmentChain replacing(Part old, Part same) {
+        return new SegmentChain(
+                parts.stream().map(part -> part.equals(old) ? same : part).toList(), skipped);
     }
 
     /** The chain with another segment, which may take the place of the last one. */

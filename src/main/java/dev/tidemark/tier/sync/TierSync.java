@@ -5,6 +5,7 @@ import dev.tidemark.archive.ArchiveException;
 import dev.tidemark.archive.ArchiveReader;
 import dev.tidemark.archive.data.DataDirectory;
 import dev.tidemark.event.ArchiveSize;
+import dev.tidemark.event.Erasure;
 import dev.tidemark.event.id.Position;
 import dev.tidemark.event.id.Problem;
 import dev.tidemark.event.id.StreamId;
@@ -22,6 +23,8 @@ import dev.tidemark.tier.TierOwner;
 import dev.tidemark.tier.owner.Tier;
 import dev.tidemark.tier.owner.TierFigures;
 import dev.tidemark.tier.owner.TierUpload;
+import dev.tidemark.tier.segment.SegmentChain;
+import dev.tidemark.tier.segment.SegmentCodec;
 import io.vertx.core.Future;
 import io.vertx.core.Vertx;
 import java.io.IOException;
@@ -353,6 +356,44 @@ public final class TierSync {
     /** Uploads what is due, and everything while events can't be trimmed from a full Redis, or while replicas are missing. */
     public Future<?> beat() {
         return upload().compose(done -> figures().isReached() ? purge() : Future.<Void>succeededFuture());
+    }
+
+    /** True if a segment that counts may have an erased payload. */
+    public boolean isUnswept(LiveStream stream) {
+        return !tier.sweep.unswept(stream.id(), stream.erasure()).isEmpty();
+    }
+
+    /** Prunes or replaces the segments with erased payloads. Uploads have their turn in between, and a damaged segment holds up no other. */
+    public Future<?> sweep(LiveStream stream, Erasure erasure) {
+        return uploads.call(() -> {
+                    tier.upload.now(shard.sources(stream));
+                    return tier.sweep.unswept(stream.id(), erasure);
+                })
+                .compose(parts -> {
+                    Future<?> all = Future.succeededFuture();
+                    for (SegmentChain.Part part : parts) {
+                        all = all.compose(before -> uploads.call(() -> {
+                            try {
+                                tier.sweep.replace(stream.id(), part, erasure);
+                            } catch (SegmentCodec.Damaged e) {
+                                LOG.error("{} can't be swept: {}", part.object().name(), e.getMessage());
+                            }
+                            return this;
+                        }));
+                    }
+                    return all;
+                })
+                .compose(replaced -> uploads.call(() -> {
+                    tier.sweep.deleteReplaced(stream.id(), erasure);
+                    return this;
+                }));
+    }
+
+    /** True if the tier has nothing of the shared queue's removed files. */
+    public Future<Boolean> isQueueSwept() {
+        return shard.sharedQueue()
+                .map(queue -> uploads.call(() -> tier.sweep.isRidOf(queue.id(), queue.cut())))
+                .orElse(Future.succeededFuture(true));
     }
 
     /** Uploads all entries of the shared queue, or fails. */

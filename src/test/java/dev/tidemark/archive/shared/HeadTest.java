@@ -7,6 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertNull;
 import dev.tidemark.archive.StripeCount;
 import dev.tidemark.catalog.StoredLoss;
 import dev.tidemark.catalog.StreamRecord;
+import dev.tidemark.event.Erasure;
 import dev.tidemark.event.Seeds;
 import dev.tidemark.event.id.Generation;
 import dev.tidemark.event.id.Position;
@@ -92,7 +93,16 @@ class HeadTest {
                 0,
                 adopted
                         ? List.of()
-                        : List.of(new StoredLoss(0, Position.ZERO, new Position(random.nextInt(9), 1), 1, true)));
+                        : List.of(new StoredLoss(0, Position.ZERO, new Position(random.nextInt(9), 1), 1, true)),
+                random.nextBoolean()
+                        ? Erasure.NONE
+                        : Erasure.NONE
+                                .raised(
+                                        new Position(random.nextInt(99), 1),
+                                        random.nextInt(99),
+                                        new Position(100, 0),
+                                        7)
+                                .with(new Position(100, random.nextInt(99)), random.nextInt(99)));
     }
 
     @Test

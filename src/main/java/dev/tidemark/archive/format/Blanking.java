@@ -1,0 +1,96 @@
+package dev.tidemark.archive.format;
+
+import dev.tidemark.archive.ArchiveException;
+import dev.tidemark.block.Block;
+import dev.tidemark.block.BlockRows;
+import dev.tidemark.block.BlockWriter;
+import dev.tidemark.event.Erasure;
+import dev.tidemark.event.ReservedType;
+import java.io.ByteArrayOutputStream;
+import java.nio.ByteBuffer;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.List;
+
+/** Maps each excerpt to one excerpt, in which the erased events are blanks. So all numbers and totals stay. One thread. */
+public final class Blanking {
+    private final Erasure erasure;
+    private final ExcerptCodec codec = new ExcerptCodec();
+
+    public Blanking(Erasure erasure) {
+        this.erasure = erasure;
+    }
+
+    /** True if an excerpt still has an erased payload. */
+    public boolean changes(Excerpt excerpt) {
+        return excerpt.hasEvents()
+                && erasure.stampIn(excerpt.before(), excerpt.key()) > 0
+                && excerpt.anyPart(part -> erasure.covers(part.key())
+                        && !ReservedType.isErased(part.event().type()));
+    }
+
+    /** The excerpt itself, or a new one that was compared with it. */
+    public Excerpt of(Excerpt original) {
+        if (!changes(original)) {
+            return original;
+        }
+        Block block = original.block();
+        if (block == null) {
+            codec.event(original.stripe(), erasure.apply(original.event()));
+        } else {
+            codec.block(of(original.rows(block)));
+        }
+        Excerpt blanked = new Excerpt();
+        var unused = blanked.load(codec.bytes(), 0);
+        compare(original, blanked);
+        return blanked;
+    }
+
+    private Block of(BlockRows rows) {
+        try (BlockWriter writer = BlockWriter.borrow()) {
+            for (int i = 0; i < rows.count(); i++) {
+                writer.add(rows.stripe(i), erasure.apply(rows.event(i)));
+            }
+            return writer.finish();
+        }
+    }
+
+    /** The same for a row of whole excerpts. */
+    public static byte[] of(byte[] excerpts, Erasure erasure) {
+        if (erasure.isEmpty()) {
+            return excerpts;
+        }
+        Blanking blanking = new Blanking(erasure);
+        ByteArrayOutputStream all = new ByteArrayOutputStream(excerpts.length);
+        Excerpt original = new Excerpt();
+        for (int at = 0; at < excerpts.length; ) {
+            at = original.load(excerpts, at);
+            Excerpt blanked = blanking.of(original);
+            all.write(blanked.bytes(), 0, blanked.length());
+        }
+        return all.toByteArray();
+    }
+
+    /** @throws ArchiveException unless the copy has blanks for the erased events, and everything else as the original has it */
+    public void compare(Excerpt original, Excerpt copy) {
+        boolean isSame = changes(original)
+                ? parts(original, erasure).equals(parts(copy, Erasure.NONE))
+                : Arrays.equals(original.bytes(), 0, original.length(), copy.bytes(), 0, copy.length());
+        if (!isSame) {
+            throw new ArchiveException(ArchiveException.Kind.DAMAGED, "the copy of the " + original + " differs");
+        }
+    }
+
+    private List<ByteBuffer> parts(Excerpt excerpt, Erasure applied) {
+        List<ByteBuffer> parts = new ArrayList<>();
+        excerpt.eachPart(part -> {
+            if (part.hasEvents() && applied.covers(part.key())) {
+                codec.event(part.stripe(), applied.apply(part.event()));
+                parts.add(ByteBuffer.wrap(Arrays.copyOf(codec.bytes(), codec.length())));
+            } else {
+                parts.add(ByteBuffer.wrap(Arrays.copyOf(part.bytes(), part.length())));
+            }
+        });
+        return parts;
+    }
+}

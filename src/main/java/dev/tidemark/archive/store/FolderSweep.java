@@ -1,0 +1,239 @@
+package dev.tidemark.archive.store;
+
+import dev.tidemark.archive.Archive;
+import dev.tidemark.archive.ArchiveException;
+import dev.tidemark.archive.data.Disk;
+import dev.tidemark.archive.format.Blanking;
+import dev.tidemark.archive.format.Excerpt;
+import dev.tidemark.archive.format.RollFiles;
+import dev.tidemark.archive.queue.ArchiveFolder;
+import dev.tidemark.archive.queue.ExcerptReader;
+import dev.tidemark.archive.queue.ExcerptReader.Found;
+import dev.tidemark.archive.queue.OpenQueue;
+import dev.tidemark.archive.queue.RollFileReader;
+import dev.tidemark.event.Erasure;
+import dev.tidemark.event.id.Position;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Objects;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Replaces each roll file that has an erased payload by a copy with blanks. The copy is made aside while folds and reads go on, and is read
+ * back and compared before the original goes. A damaged file stays as it is. Blocks; one thread at a time.
+ */
+public final class FolderSweep {
+    private static final String DIRECTORY = "sweep.tmp";
+    private static final int STEP_BYTES = 8 << 20;
+
+    /** The call that must come next. */
+    public enum Next {
+        STEP,
+        SWAP,
+        CLOSE
+    }
+
+    private final StreamArchive owner;
+    private final Archive archives;
+    private final ArchiveFolder folder;
+    private final ArchiveFolder aside;
+    private final OpenFiles files;
+    private final Erasure erasure;
+    private final Blanking blanking;
+    private final List<String> damaged = new ArrayList<>();
+
+    // The file in hand.
+    private int cycle = RollFiles.NONE;
+    /** Number of its excerpts that are known to have nothing erased. */
+    private long clean;
+
+    private FileRewrite.@Nullable NewFile copy;
+    private long rewrites;
+
+    FolderSweep(StreamArchive owner, Archive archives, ArchiveFolder folder, OpenFiles files, Erasure erasure) {
+        this.owner = owner;
+        this.archives = archives;
+        this.folder = folder;
+        this.files = files;
+        this.erasure = erasure;
+        aside = folder.at(folder.path().resolve(DIRECTORY));
+        blanking = new Blanking(erasure);
+    }
+
+    /** Does a bounded part of the work. */
+    public Next step() throws IOException {
+        owner.open();
+        if (owner.view().isEmpty()) {
+            return Next.CLOSE;
+        }
+        try (FileLease lease = files.lease()) {
+            int file = lease.fileOf(cycle);
+            if (file >= lease.files()) {
+                return Next.CLOSE;
+            }
+            if (lease.cycle(file) != cycle) {
+                goTo(lease.cycle(file));
+            }
+            if (copy != null) {
+                return copy(lease, file, copy) ? Next.SWAP : Next.STEP;
+            }
+            search(lease, file);
+        } catch (ArchiveException e) {
+            passIfDamaged(e);
+        }
+        return Next.STEP;
+    }
+
+    private void passIfDamaged(ArchiveException e) throws IOException {
+        if (e.kind() != ArchiveException.Kind.DAMAGED || !files.has(cycle)) {
+            throw e;
+        }
+        damaged.add(files.name(cycle));
+        goTo(cycle + 1);
+    }
+
+    private void goTo(int next) throws IOException {
+        close();
+        cycle = next;
+        clean = 0;
+    }
+
+    private static @Nullable Position lastOf(FileLease lease, int file) {
+        return lease.isNewest(file) ? lease.view().end().last : lease.lastBefore(file + 1);
+    }
+
+    private void search(FileLease lease, int file) throws IOException {
+        if (erasure.stampIn(
+                        Objects.requireNonNullElse(lease.lastBefore(file), Position.ZERO),
+                        Objects.requireNonNullElse(lastOf(lease, file), Position.MAX))
+                <= erasure.swept()) {
+            goTo(cycle + 1);
+            return;
+        }
+        checkEnd(lease, file);
+        long size = lease.reader().end();
+        for (long bytes = 0; clean < lease.count(file); clean++) {
+            Excerpt excerpt = read(lease.reader(), clean);
+            if (blanking.changes(excerpt)) {
+                begin(lease, size);
+                return;
+            }
+            if (bytes > STEP_BYTES) {
+                return;
+            }
+            bytes += excerpt.length();
+        }
+        goTo(cycle + 1);
+    }
+
+    /** A damaged index could hide the last excerpts of a file, and the copy would lose them. */
+    private void checkEnd(FileLease lease, int file) {
+        if (!read(lease.reader(), lease.count(file) - 1).key().equals(lastOf(lease, file))) {
+            throw new ArchiveException(ArchiveException.Kind.DAMAGED, "the next file doesn't continue this one");
+        }
+    }
+
+    private Excerpt read(ExcerptReader reader, long number) {
+        if (number < 0 || reader.read(cycle, number) != Found.EXCERPT) {
+            throw new ArchiveException(ArchiveException.Kind.DAMAGED, "excerpt " + number + " can't be read");
+        }
+        return reader.excerpt();
+    }
+
+    private void begin(FileLease lease, long size) throws IOException {
+        owner.alone(() -> {
+            needRoom(size);
+            rewrites = files.rewrites();
+            Disk.createDirectories(aside.path());
+            FileRewrite.NewFile begun = new FileRewrite.NewFile(
+                    OpenQueue.open(aside, cycle, archives.blockBytes(), FileRewrite.spacingOf(folder.file(cycle))),
+                    cycle);
+            copy = begun;
+            // The queue library makes missing folders with a new file, also those of a deleted stream.
+            Excerpt first = read(lease.reader(), 0);
+            begun.write(first.bytes(), first.length());
+        });
+    }
+
+    private void needRoom(long bytes) {
+        if (owner.freeBytes() < bytes + files.reserveBytes()) {
+            throw new ArchiveException(
+                    ArchiveException.Kind.DISK_FULL, "the disk has no room for a copy of " + files.name(cycle));
+        }
+    }
+
+    /** Copies, forces and compares the next excerpts. True if they were the last. */
+    private boolean copy(FileLease lease, int file, FileRewrite.NewFile to) throws IOException {
+        needRoom(0);
+        long from = to.copied.count;
+        for (long bytes = 0; to.copied.count < lease.count(file) && bytes < STEP_BYTES; ) {
+            Excerpt original = read(lease.reader(), to.copied.count);
+            Excerpt blanked = blanking.of(original);
+            to.write(blanked.bytes(), blanked.length());
+            bytes += original.length();
+        }
+        archives.disk().force(aside.file(cycle));
+        RollFileReader back = to.queue.borrow();
+        try {
+            for (long i = from - 1; i < to.copied.count; i++) {
+                blanking.compare(read(lease.reader(), i), read(back, i));
+            }
+        } finally {
+            back.close();
+        }
+        return to.copied.count == lease.count(file);
+    }
+
+    /** Adds the newest excerpts, and replaces the file. Call this only between folds. */
+    public Next swap() throws IOException {
+        FileRewrite.NewFile to = Objects.requireNonNull(copy);
+        owner.alone(() -> {
+            if (!owner.prove().equals(owner.watermark()) || files.rewrites() != rewrites) {
+                throw new IOException("the files of the archive have changed during the sweep");
+            }
+            if (files.has(cycle)) {
+                finish(to);
+                owner.swap(to.copied, aside.file(cycle));
+            }
+        });
+        goTo(cycle + 1);
+        return Next.STEP;
+    }
+
+    private void finish(FileRewrite.NewFile to) throws IOException {
+        try (FileLease lease = files.lease()) {
+            int file = lease.fileOf(cycle);
+            boolean hasAll;
+            do {
+                hasAll = copy(lease, file, to);
+            } while (!hasAll);
+            checkEnd(lease, file);
+            if (!lease.isNewest(file)) {
+                // Only a later file gives this one its end mark.
+                var unused = to.queue.write(cycle + 1, new byte[Long.BYTES], Long.BYTES);
+            }
+        }
+        copy = null;
+        to.queue.release();
+        archives.disk().force(aside.file(cycle));
+    }
+
+    /** The names of the files that may still have erased payloads. */
+    public List<String> damaged() throws IOException {
+        owner.alone(() -> folder.names().stream()
+                .filter(name -> name.contains(ArchiveFolder.DAMAGED))
+                .forEach(damaged::add));
+        return damaged;
+    }
+
+    /** Removes an unfinished copy, also that of a killed process. */
+    public void close() throws IOException {
+        FileRewrite.NewFile unfinished = copy;
+        copy = null;
+        if (unfinished != null) {
+            unfinished.queue.release();
+        }
+        Disk.deleteTree(aside.path());
+    }
+}

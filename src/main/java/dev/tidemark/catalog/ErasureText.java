@@ -1,0 +1,51 @@
+package dev.tidemark.catalog;
+
+import dev.tidemark.event.Erasure;
+import dev.tidemark.event.id.Position;
+import io.vertx.core.json.JsonObject;
+import java.util.NavigableMap;
+import java.util.TreeMap;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * An {@link Erasure} in a record.
+ *
+ * <pre>
+ * {"through":"…-4","events":5,"next":"…-5","stamp":1764440000123,"singles":{"…-9":1764440000456},"swept":0,"since":1764440000123}
+ * </pre>
+ */
+final class ErasureText {
+    private ErasureText() {}
+
+    static JsonObject json(Erasure erasure) {
+        JsonObject singles = new JsonObject();
+        erasure.singles().forEach((id, stamp) -> singles.put(id.entryId(), stamp));
+        Erasure.Horizon horizon = erasure.horizon();
+        return new JsonObject()
+                .put("through", horizon.last().entryId())
+                .put("events", horizon.events())
+                .put("next", horizon.next().entryId())
+                .put("stamp", horizon.stamp())
+                .put("singles", singles)
+                .put("swept", erasure.swept())
+                .put("since", erasure.sinceMs());
+    }
+
+    static Erasure of(@Nullable JsonObject json) {
+        if (json == null) {
+            return Erasure.NONE;
+        }
+        NavigableMap<Position, Long> singles = new TreeMap<>();
+        json.getJsonObject("singles", new JsonObject())
+                .forEach(one -> singles.put(Position.ofEntryId(one.getKey()), ((Number) one.getValue()).longValue()));
+        return new Erasure(
+                new Erasure.Horizon(
+                        Position.ofEntryId(json.getString("through", "")),
+                        json.getLong("events", 0L),
+                        Position.ofEntryId(json.getString("next", "")),
+                        json.getLong("stamp", 0L)),
+                singles,
+                json.getLong("swept", 0L),
+                json.getLong("since", 0L));
+    }
+}

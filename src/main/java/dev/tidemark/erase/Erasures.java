@@ -1,0 +1,103 @@
+package dev.tidemark.erase;
+
+import dev.tidemark.event.id.EventId;
+import dev.tidemark.event.id.Generation;
+import dev.tidemark.event.id.Position;
+import dev.tidemark.event.id.Problem;
+import dev.tidemark.event.id.StreamId;
+import dev.tidemark.event.id.StreamName;
+import dev.tidemark.read.ReadRequest;
+import dev.tidemark.read.Reads;
+import dev.tidemark.read.Seam;
+import dev.tidemark.read.View;
+import dev.tidemark.retention.FoldRequests;
+import io.vertx.core.Future;
+import java.util.List;
+import java.util.function.BiFunction;
+import java.util.function.Function;
+import java.util.stream.IntStream;
+
+/** Erases events of any stream for a client. Each member of a spread stream erases its own. Any event loop. */
+public final class Erasures {
+    /** @param collections the names of those that keep their copies */
+    public record Result(Seam seam, List<String> collections) {}
+
+    private final BiFunction<StreamName, Integer, EraseCalls> members;
+    private final Reads reads;
+    private final FoldRequests folds;
+
+    /** @param members gives the shard of a member; that of member 0 has every other stream */
+    public Erasures(BiFunction<StreamName, Integer, EraseCalls> members, Reads reads, FoldRequests folds) {
+        this.members = members;
+        this.reads = reads;
+        this.folds = folds;
+    }
+
+    /** Erases the events before an id or a cursor. */
+    public Future<Result> before(StreamName name, String id) {
+        return old(name, new ReadRequest(null, id, null, null, 1, true, View.LIVE, true));
+    }
+
+    public Future<Result> before(StreamName name, long timeMs) {
+        return old(name, new ReadRequest(null, null, null, timeMs, 1, true, View.LIVE, true));
+    }
+
+    private Future<Result> old(StreamName name, ReadRequest newest) {
+        return run(name, target -> {
+            StreamId id = target.id();
+            Position bound = newest.bounds(id.generation()).through();
+            if (target.members() == 1) {
+                return members.apply(name, 0).eraseThrough(id, bound);
+            }
+            // A call that failed halfway has hidden the events of all members, and only some have erased them.
+            return reads.scan(name, newest)
+                    .compose(scan -> Nearest.event(scan, true))
+                    .compose(last -> makeFinal(name, last)
+                            .map(seam -> Position.max(
+                                    last,
+                                    seam.erased() == null ? last : seam.erased().through())))
+                    .compose(last -> Future.join(IntStream.range(0, target.members())
+                            .mapToObj(member -> members.apply(name, member).eraseThrough(id, last))
+                            .toList()));
+        });
+    }
+
+    public Future<Result> event(StreamName name, String id) {
+        return run(name, target -> {
+            Generation generation = target.id().generation();
+            Position event = generation.idOrNull(id);
+            if (event == null) {
+                throw Problem.badParameter(
+                        "id", "not an event id: '" + Problem.quote(id) + "'; allowed is " + generation.idForm());
+            }
+            Future<?> isFinal = target.members() == 1
+                    ? Future.succeededFuture()
+                    : reads.event(name, id)
+                            .transform(found -> makeFinal(name, found.succeeded() ? event : Position.ZERO));
+            return isFinal.compose(
+                    ready -> members.apply(name, EventId.of(event).node() % target.members())
+                            .eraseEvent(target.id(), event));
+        });
+    }
+
+    private Future<Seam> makeFinal(StreamName name, Position event) {
+        return folds.foldNow(name).compose(folded -> reads.seam(name)).map(seam -> {
+            if (!seam.missingMembers().isEmpty()) {
+                throw Problem.unavailable(Problem.Stored.NO, "members " + seam.missingMembers() + " don't respond");
+            }
+            if (event.isAfter(seam.frontier())) {
+                throw Hiding.provisional(seam.generation(), event);
+            }
+            return seam;
+        });
+    }
+
+    private Future<Result> run(StreamName name, Function<EraseCalls.Target, Future<?>> erase) {
+        EraseCalls home = members.apply(name, 0);
+        return home.target(name)
+                .compose(target -> erase.apply(target)
+                        .compose(hidden -> home.erased(target.id()))
+                        .compose(told -> reads.seam(name))
+                        .map(seam -> new Result(seam, target.collections())));
+    }
+}

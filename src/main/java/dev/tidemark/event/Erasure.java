@@ -1,0 +1,190 @@
+package dev.tidemark.event;
+
+import dev.tidemark.event.chunk.Chunk;
+import dev.tidemark.event.chunk.ChunkBuilder;
+import dev.tidemark.event.chunk.Slice;
+import dev.tidemark.event.id.Position;
+import java.nio.charset.StandardCharsets;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.NavigableMap;
+import java.util.TreeMap;
+
+/**
+ * The events that were erased in a stream. Each erasure has a <b>stamp</b>: its time in Unix milliseconds, made to rise strictly. Immutable.
+ *
+ * @param singles events above the horizon, with their stamps
+ * @param swept no file has the payloads of the erasures up to this stamp
+ * @param sinceMs stamp of the oldest erasure that isn't swept, or an earlier one; 0 if there is none
+ */
+public record Erasure(Horizon horizon, NavigableMap<Position, Long> singles, long swept, long sinceMs) {
+    public static final Erasure NONE =
+            new Erasure(new Horizon(Position.ZERO, 0, Position.ZERO, 0), new TreeMap<>(), 0, 0);
+
+    private static final byte[] BLANK = "{\"erased\":true}".getBytes(StandardCharsets.US_ASCII);
+
+    /**
+     * The end of the erased old events.
+     *
+     * @param last the newest of them; {@link Position#ZERO} if there is none
+     * @param events number of events that were ever archived up to there
+     * @param next the event after them; {@link Position#ZERO} until that is known
+     */
+    public record Horizon(Position last, long events, Position next, long stamp) {}
+
+    public Position through() {
+        return horizon.last;
+    }
+
+    public boolean isEmpty() {
+        return horizon.stamp == 0 && singles.isEmpty();
+    }
+
+    public boolean isSwept() {
+        return sinceMs == 0;
+    }
+
+    /** The newest erased event. */
+    public Position highest() {
+        return singles.isEmpty() ? through() : singles.lastKey();
+    }
+
+    public boolean covers(Position event) {
+        return !event.isAfter(through()) || singles.containsKey(event);
+    }
+
+    /** The newest stamp of all. */
+    public long stamp() {
+        return stampIn(Position.ZERO, Position.MAX);
+    }
+
+    /** The newest stamp of the events with {@code after < id <= last}; 0 if none of them is erased. */
+    public long stampIn(Position after, Position last) {
+        return isEmpty() || !last.isAfter(after)
+                ? 0
+                : singles.subMap(after, false, last, true).values().stream()
+                        .reduce(after.isBefore(through()) ? horizon.stamp : 0, Math::max);
+    }
+
+    // ---- changes
+
+    /** With a higher horizon; this one if it has that already. */
+    public Erasure raised(Position last, long events, Position next, long nowMs) {
+        long stamp = Math.max(nowMs, stamp() + 1);
+        return last.isAfter(through())
+                ? new Erasure(
+                        new Horizon(last, events, next, stamp),
+                        new TreeMap<>(singles.tailMap(last, false)),
+                        swept,
+                        isSwept() ? stamp : sinceMs)
+                : this;
+    }
+
+    public Erasure with(Position event, long nowMs) {
+        if (covers(event)) {
+            return this;
+        }
+        long stamp = Math.max(nowMs, stamp() + 1);
+        NavigableMap<Position, Long> more = new TreeMap<>(singles);
+        more.put(event, stamp);
+        return new Erasure(horizon, more, swept, isSwept() ? stamp : sinceMs);
+    }
+
+    /** Notes the event after a horizon, unless the horizon has moved. */
+    public Erasure followedBy(Position last, Position next) {
+        return last.equals(through())
+                ? new Erasure(new Horizon(last, horizon.events, next, horizon.stamp), singles, swept, sinceMs)
+                : this;
+    }
+
+    /** @param beganMs time at which the sweep took the erasures up to that stamp */
+    public Erasure sweptThrough(long stamp, long beganMs) {
+        return new Erasure(horizon, singles, stamp, stamp() > stamp ? beganMs : 0);
+    }
+
+    /** The erasures of two members of a spread stream, as those of one stream that is still to be swept. */
+    public Erasure and(Erasure other) {
+        if (isEmpty() && other.isEmpty()) {
+            return NONE;
+        }
+        Position last = Position.max(through(), other.through());
+        NavigableMap<Position, Long> both = new TreeMap<>(singles.tailMap(last, false));
+        both.putAll(other.singles.tailMap(last, false));
+        return new Erasure(
+                new Horizon(
+                        last,
+                        horizon.events + other.horizon.events,
+                        Position.ZERO,
+                        Math.max(horizon.stamp, other.horizon.stamp)),
+                both,
+                0,
+                Math.max(stamp(), other.stamp()));
+    }
+
+    // ---- events
+
+    /** The event, or its <b>blank</b>: the same without its payload. */
+    public Event apply(Event event) {
+        return covers(event.id())
+                ? new Event(
+                        event.id(),
+                        event.entry(),
+                        event.ordinal(),
+                        event.time(),
+                        event.late(),
+                        ReservedType.ERASED,
+                        event.extras(),
+                        BLANK)
+                : event;
+    }
+
+    /** Events for a reader, with blanks for the single ones. Each keeps its cursor. The same list if none is erased. */
+    public List<Slice> forReader(List<Slice> events) {
+        if (singles.isEmpty()) {
+            return events;
+        }
+        List<Slice> shown = new ArrayList<>();
+        boolean hasBlank = false;
+        for (Slice slice : events) {
+            Chunk chunk = slice.chunk();
+            int from = slice.from();
+            for (int i = from; i < slice.to(); i++) {
+                if (singles.containsKey(chunk.position(i))) {
+                    shown.add(new Slice(chunk, from, i));
+                    shown.add(blank(chunk, i));
+                    from = i + 1;
+                    hasBlank = true;
+                }
+            }
+            shown.add(new Slice(chunk, from, slice.to()));
+        }
+        return hasBlank ? shown.stream().filter(slice -> !slice.isEmpty()).toList() : events;
+    }
+
+    private Slice blank(Chunk chunk, int i) {
+        ChunkBuilder given = ChunkBuilder.inGivenOrder(chunk.generation(), 1, 512);
+        given.addGiven(
+                copy(new Slice(chunk, i, i + 1)).chunk(), 0, chunk.cursor(i).bytes(), chunk.provisional(i));
+        return given.seal().slice();
+    }
+
+    /** Rising events for an archive. If any is erased, all are copies, so that no compressed block comes along. */
+    public List<Slice> forArchive(List<Slice> events) {
+        return events.isEmpty()
+                        || stampIn(
+                                        events.get(0).first().previous(),
+                                        events.get(events.size() - 1).last())
+                                == 0
+                ? events
+                : events.stream().map(this::copy).toList();
+    }
+
+    private Slice copy(Slice slice) {
+        Chunk chunk = slice.chunk();
+        ChunkBuilder copy = new ChunkBuilder(chunk.generation(), chunk.stripe(slice.from()), slice.count(), 512);
+        for (int i = slice.from(); i < slice.to(); i++) {
+            copy.add(chunk.stripe(i), apply(chunk.event(i)));
+        }
+        return copy.seal().slice();
+    }
+}

@@ -1,0 +1,71 @@
+package dev.tidemark.http;
+
+import dev.tidemark.erase.Erasures;
+import dev.tidemark.event.id.Position;
+import dev.tidemark.event.id.Problem;
+import dev.tidemark.event.id.StreamName;
+import dev.tidemark.http.exchange.Exchange;
+import dev.tidemark.http.json.JsonOut;
+import dev.tidemark.read.Seam;
+import io.vertx.core.Future;
+import java.time.Instant;
+import java.util.List;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** The routes that erase events. Whatever is unclear in a request erases nothing. */
+final class EraseRoutes {
+    private static final Logger LOG = LoggerFactory.getLogger(EraseRoutes.class);
+    private final Erasures erasures;
+
+    EraseRoutes(Erasures erasures) {
+        this.erasures = erasures;
+    }
+
+    void old(Exchange exchange, StreamName name) {
+        Parameters parameters = Parameters.of(exchange.target.query(), List.of("before", "to"));
+        String before = parameters.text("before");
+        Long toMs = parameters.timeMs("to");
+        String doubt = parameters.doubtedTime("to");
+        if (doubt != null) {
+            throw Problem.badParameter("to", doubt + " Nothing was erased");
+        }
+        if (before != null && toMs == null) {
+            respond(exchange, name, "the events before " + before, erasures.before(name, before));
+        } else if (before == null && toMs != null) {
+            respond(exchange, name, "the events before " + Instant.ofEpochMilli(toMs), erasures.before(name, toMs));
+        } else {
+            throw Problem.badParameter(
+                    "before", "erasing needs exactly one bound: 'before' with an event id, or 'to' with a time");
+        }
+    }
+
+    void event(Exchange exchange, StreamName name) {
+        String path = exchange.target.path();
+        String id = path.substring(path.lastIndexOf('/') + 1);
+        respond(exchange, name, "event " + id, erasures.event(name, id));
+    }
+
+    private static void respond(Exchange exchange, StreamName name, String what, Future<Erasures.Result> erasing) {
+        String token = exchange.caller().name();
+        String who =
+                (token.isEmpty() ? "a client" : "token '" + token + "'") + " at " + exchange.request.remoteAddress();
+        erasing.onSuccess(done -> LOG.info("{} has erased {} of stream '{}'", who, what, name));
+        exchange.on(erasing, result -> {
+            JsonOut json = new JsonOut(512).ascii("{\"stream\":").string(name.value());
+            state(result.seam(), json);
+            if (!result.collections().isEmpty()) {
+                json.ascii(",\"hint\":")
+                        .string("collections keep their copies; erase them too in: "
+                                + String.join(", ", result.collections()));
+            }
+            exchange.json(200, json.ascii("}"));
+        });
+    }
+
+    static void state(Seam seam, JsonOut json) {
+        Seam.Erased erased = seam.erased();
+        json.ascii(",\"erased_through\":").id(seam.generation(), erased == null ? Position.ZERO : erased.through());
+        json.ascii(",\"erasing\":").bool(erased != null && erased.isSweeping());
+    }
+}

@@ -1,0 +1,155 @@
+package dev.tidemark.shard.storage;
+
+import dev.tidemark.archive.shared.SharedQueue;
+import dev.tidemark.archive.store.FolderSweep;
+import dev.tidemark.archive.store.StreamArchive;
+import dev.tidemark.erase.Places;
+import dev.tidemark.event.Erasure;
+import dev.tidemark.event.id.Position;
+import dev.tidemark.event.id.StreamId;
+import dev.tidemark.fold.StreamStore;
+import dev.tidemark.livelog.process.Scrubbing;
+import dev.tidemark.runtime.CallerContext;
+import dev.tidemark.runtime.Turns;
+import dev.tidemark.stream.LiveStream;
+import dev.tidemark.tier.sync.TierSync;
+import io.vertx.core.Future;
+import io.vertx.core.Promise;
+import java.util.concurrent.Callable;
+import java.util.function.BooleanSupplier;
+import java.util.function.Function;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/** Sweeps the files of a shard, and their copies in the tier. */
+final class SweptPlaces implements Places {
+    private static final long LOOK_MS = 500;
+    private static final long WAIT_MS_MIN = 60_000;
+    private final Storage storage;
+    private final StreamStore store;
+    private final SharedQueue queue;
+    private final Storage.Ground ground;
+    private final @Nullable Scrubbing scrubbing;
+    /** One folder at a time, because each copy needs room. */
+    private final Turns<Boolean> folders;
+
+    SweptPlaces(Storage storage, Storage.Ground ground, StreamStore store, @Nullable Scrubbing scrubbing) {
+        this.storage = storage;
+        this.scrubbing = scrubbing;
+        this.ground = ground;
+        this.store = store;
+        queue = ground.found().young().queue();
+        folders = new Turns<>(CallerContext.of(ground.vertx()));
+    }
+
+    private Future<?> inTier(Function<TierSync, Future<?>> call) {
+        return storage.tier().map(call).orElse(Future.succeededFuture());
+    }
+
+    @Override
+    public Future<?> store(LiveStream stream) {
+        return storage.keepAll(stream)
+                .compose(folded -> inTier(tier -> tier.keep(stream, folded)))
+                .compose(kept -> storage.folds().foldAll(stream));
+    }
+
+    @Override
+    public boolean isUnswept(LiveStream stream) {
+        return storage.tier().filter(tier -> tier.isUnswept(stream)).isPresent();
+    }
+
+    @Override
+    public Future<?> settle(LiveStream stream) {
+        return until(
+                "its old entries haven't left the shared queue",
+                () -> Future.succeededFuture(!queue.upkeep().isLeaving(stream.id())));
+    }
+
+    @Override
+    public Future<?> sweepShared() {
+        BooleanSupplier scrubbed = scrubbing == null ? () -> true : scrubbing.erased();
+        return sweepQueue()
+                .compose(swept -> until(
+                        "Redis hasn't written its file anew", () -> Future.succeededFuture(scrubbed.getAsBoolean())));
+    }
+
+    private Future<?> sweepQueue() {
+
+        return !queue.exists()
+                ? Future.succeededFuture()
+                : ground.work()
+                        .onWorker(queue.upkeep()::sweep)
+                        .compose(asked -> until(
+                                "the shared queue isn't compacted",
+                                () -> Future.succeededFuture(queue.upkeep().isSwept())))
+                        .compose(compacted -> inTier(
+                                tier -> until("the tier has old parts of the shared queue", tier::isQueueSwept)));
+    }
+
+    private Future<Void> until(String otherwise, Supplier<Future<Boolean>> holds) {
+        Promise<Void> done = Promise.promise();
+        look(otherwise, holds, Math.max(WAIT_MS_MIN, ground.options().eraseWithinMs() / 8), done);
+        return done.future();
+    }
+
+    private void look(String otherwise, Supplier<Future<Boolean>> holds, long leftMs, Promise<Void> done) {
+        holds.get().otherwise(false).onSuccess(does -> {
+            if (does) {
+                done.complete();
+            } else if (leftMs <= 0 || ground.work().isStopping()) {
+                done.fail(otherwise);
+            } else {
+                ground.vertx().setTimer(LOOK_MS, timer -> look(otherwise, holds, leftMs - LOOK_MS, done));
+            }
+        });
+    }
+
+    @Override
+    public Future<?> sweep(LiveStream stream, Erasure erasure) {
+        if (!store.hasFolder(stream.id())) {
+            return Future.succeededFuture();
+        }
+        Future<?> pruned = erasure.through().equals(Position.ZERO)
+                ? Future.succeededFuture()
+                : storage.folds().prune(stream, erasure.through().next(), Long.MAX_VALUE);
+        return pruned.transform(tried -> folders.run(
+                true,
+                () -> sweepFolder(stream.id(), erasure)
+                        .transform(local -> inTier(tier -> tier.sweep(stream, erasure))
+                                .compose(far -> local.failed()
+                                        ? Future.failedFuture(local.cause())
+                                        : Future.succeededFuture()))));
+    }
+
+    private Future<Void> sweepFolder(StreamId stream, Erasure erasure) {
+        FolderSweep sweep = ((StreamArchive) store.folder(stream)).sweep(erasure);
+        Promise<Void> done = Promise.promise();
+        goOn(stream, sweep, FolderSweep.Next.STEP, done);
+        return done.future()
+                .eventually(() -> onWorker(() -> {
+                    sweep.close();
+                    return sweep;
+                }))
+                .compose(closed -> onWorker(sweep::damaged))
+                .compose(damaged -> damaged.isEmpty()
+                        ? Future.succeededFuture()
+                        : Future.failedFuture("damaged files aren't rewritten: " + String.join(", ", damaged)));
+    }
+
+    private void goOn(StreamId stream, FolderSweep sweep, FolderSweep.Next next, Promise<Void> done) {
+        if (next == FolderSweep.Next.CLOSE) {
+            done.complete();
+        } else if (ground.work().isStopping()) {
+            done.fail("the server is stopping");
+        } else {
+            (next == FolderSweep.Next.SWAP ? store.betweenFolds(stream, sweep::swap) : onWorker(sweep::step))
+                    .onComplete(then -> goOn(stream, sweep, then, done), done::fail);
+        }
+    }
+
+    private <T> Future<T> onWorker(Callable<T> work) {
+        Future<T> run = ground.vertx().executeBlocking(work, false);
+        var unused = ground.work().awaited(run);
+        return run;
+    }
+}

@@ -1,0 +1,119 @@
+package dev.tidemark.tier.owner;
+
+import dev.tidemark.event.Erasure;
+import dev.tidemark.event.StoredFormat;
+import dev.tidemark.event.id.Position;
+import dev.tidemark.event.id.StreamId;
+import dev.tidemark.tier.ObjectStore;
+import dev.tidemark.tier.StreamObjects;
+import dev.tidemark.tier.segment.BlankedSegment;
+import dev.tidemark.tier.segment.Segment;
+import dev.tidemark.tier.segment.SegmentCache;
+import dev.tidemark.tier.segment.SegmentChain;
+import dev.tidemark.tier.segment.SegmentCodec;
+import java.io.EOFException;
+import java.io.IOException;
+import java.io.OutputStream;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.stream.Stream;
+
+/** Gets erased payloads out of the tier. A segment's name tells for which erasures it has blanks. Calls block; on the uploading thread. */
+public final class TierSweep {
+    private static final long CACHE_BYTES = 4 << 20;
+    private final TierObjects objects;
+    private final TierIndex index;
+
+    TierSweep(TierObjects objects, TierIndex index) {
+        this.objects = objects;
+        this.index = index;
+    }
+
+    /** The segments that count, and may have erased payloads. Any thread; doesn't block. */
+    public List<SegmentChain.Part> unswept(StreamId stream, Erasure erasure) {
+        return index.of(stream).segments().parts().stream()
+                .filter(part -> !part.range().blanked(erasure).equals(part.range()))
+                .toList();
+    }
+
+    /** Lets a copy with blanks take a segment's place. The original stays until {@link #deleteReplaced}. */
+    public void replace(StreamId stream, SegmentChain.Part old, Erasure erasure) throws IOException {
+        if (!index.of(stream).segments().parts().contains(old)) {
+            return;
+        }
+        StreamObjects.Range range = old.range().blanked(erasure);
+        BlankedSegment blanked = new BlankedSegment(new SegmentCache(objects.store(), CACHE_BYTES), old, erasure);
+        ObjectStore.Stored stored = store(blanked, StreamObjects.of(stream).segment(range));
+        try {
+            blanked.compareWith(Segment.open(objects.store(), stored));
+        } catch (SegmentCodec.Damaged | EOFException differs) {
+            // The next owner would prefer it to the original.
+            objects.look.now();
+            objects.store().delete(stored.name());
+            throw differs;
+        }
+        objects.look.now();
+        TierIndex.Copied before = index.of(stream);
+        index.put(
+                StreamObjects.of(stream),
+                new TierIndex.Copied(
+                        before.segments().replacing(old, new SegmentChain.Part(stored, range)), before.start()));
+    }
+
+    private ObjectStore.Stored store(BlankedSegment segment, String name) throws IOException {
+        Path file = objects.writer.scratch();
+        try {
+            try (OutputStream out = Files.newOutputStream(file)) {
+                for (byte[] piece = segment.next(); piece.length > 0; piece = segment.next()) {
+                    out.write(piece);
+                }
+            }
+            objects.writer.admit(StoredFormat.ERASURES);
+            objects.writer.put(name, file);
+            return new ObjectStore.Stored(name, Files.size(file));
+        } finally {
+            Files.deleteIfExists(file);
+        }
+    }
+
+    /** Deletes the segments that may have erased payloads, and whose events others have. Fails if any other is left. */
+    public void deleteReplaced(StreamId stream, Erasure erasure) throws IOException {
+        SegmentChain chain = index.of(stream).segments();
+        String left = "";
+        for (SegmentChain.Part part : list(stream)) {
+            StreamObjects.Range range = part.range();
+            if (range.blanked(erasure).equals(range)) {
+                continue;
+            }
+            if (chain.parts().contains(part)
+                    || range.through()
+                            .isAfter(Position.max(
+                                    chain.skipped(),
+                                    chain.unbroken(range.after()).through()))) {
+                left = part.object().name();
+            } else {
+                objects.look.unlessRecent();
+                objects.store().delete(part.object().name());
+            }
+        }
+        if (!left.isEmpty()) {
+            throw new IOException("the tier still has " + left);
+        }
+    }
+
+    /** True if the tier has no segment of the shared queue up to an entry. */
+    public boolean isRidOf(StreamId queue, Position cut) throws IOException {
+        return list(queue).stream().allMatch(part -> part.range().through().isAfter(cut));
+    }
+
+    private List<SegmentChain.Part> list(StreamId stream) throws IOException {
+        if (!index.isLoaded()) {
+            throw new IOException("the tier wasn't reached yet");
+        }
+        return objects.store().list(StreamObjects.of(stream).folder()).stream()
+                .flatMap(object -> Stream.ofNullable(StreamObjects.Range.of(object.name()))
+                        .map(range -> new SegmentChain.Part(object, range)))
+                .toList();
+    }
+}

@@ -1,0 +1,57 @@
+package dev.tidemark.tier.segment;
+
+import dev.tidemark.archive.ArchiveCopy;
+import dev.tidemark.event.Erasure;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.List;
+
+/** Gives a stored segment with blanks for erased events, piece by piece. Blocks; one thread at a time. */
+public final class BlankedSegment {
+    private final SegmentCache cache;
+    private final SegmentChain.Part original;
+    private final Erasure erasure;
+    private final List<SegmentCodec.Block> written = new ArrayList<>();
+    private long length;
+    private boolean hasEnded;
+
+    public BlankedSegment(SegmentCache cache, SegmentChain.Part original, Erasure erasure) {
+        this.cache = cache;
+        this.original = original;
+        this.erasure = erasure;
+    }
+
+    /** Empty at the end. */
+    public byte[] next() throws IOException {
+        byte[] piece = hasEnded
+                ? new byte[0]
+                : length == 0 ? SegmentCodec.head(original.range().epoch()) : piece(cache.segment(original.object()));
+        length += piece.length;
+        return piece;
+    }
+
+    private byte[] piece(Segment from) throws IOException {
+        int block = written.size();
+        hasEnded = block == from.blocks();
+        if (hasEnded) {
+            return SegmentCodec.foot(new SegmentCodec.Foot(written, from.end()));
+        }
+        written.add(from.movedTo(block, length));
+        return SegmentCodec.block(ArchiveCopy.blanked(cache.block(from, block), erasure));
+    }
+
+    /** @throws IOException unless a copy has everything of the original but the erased payloads */
+    public void compareWith(Segment copy) throws IOException {
+        Segment from = cache.segment(original.object());
+        copy.checkHead();
+        boolean isSame = copy.blocks() == from.blocks() && copy.end().equals(from.end());
+        for (int i = 0; isSame && i < from.blocks(); i++) {
+            isSame = copy.movedTo(i, 0).equals(from.movedTo(i, 0))
+                    && Arrays.equals(cache.block(copy, i), ArchiveCopy.blanked(cache.block(from, i), erasure));
+        }
+        if (!isSame) {
+            throw new SegmentCodec.Damaged("its copy differs");
+        }
+    }
+}
