@@ -124,6 +124,16 @@ groups:
   # These figures are there only with tier.url, or in a cluster.
   - name: tidemark-tier-and-cluster
     rules:
+      - alert: TidemarkCollectionLags
+        expr: tidemark_collect_lag_seconds > 60
+        for: 5m
+        labels:
+          severity: warning
+        annotations:
+          summary: "A collection on {{ $labels.instance }} is {{ $value | humanizeDuration }} behind"
+          description: "Its reads are incomplete, and its workers get events late."
+          runbook: "docs/alerts.md#tidemarkcollectionlags"
+
       - alert: TidemarkTierDown
         expr: min by (instance) (tidemark_tier_up) < 1
         for: 5m

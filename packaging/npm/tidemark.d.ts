@@ -13,6 +13,8 @@ export interface TidemarkEvent<T = any> {
   provisional?: true;
   /** The event came after its time was final. */
   late?: true;
+  /** The event was erased, and `data` is `{ erased: true }`. */
+  erased?: true;
   /** The last event of a finished stream, with `data.reason`. Only `tail` gives it. */
   finish?: true;
   data: T;
@@ -452,6 +454,22 @@ export function settings(stream: string, options?: PagingOptions): Promise<Strea
 
 /** Changes some settings, and resolves with all. Null resets one. Creates the stream if necessary. */
 export function configure(stream: string, changes: StreamSettings, options?: PagingOptions): Promise<StreamSettings>;
+
+export interface Erased {
+  stream: string;
+  /** The id of the last of the erased old events. */
+  erased_through: string | null;
+  /** Files may still have the payloads. */
+  erasing: boolean;
+  /** Names the collections that keep copies. */
+  hint?: string;
+}
+
+/** Erases one event for good. Readers get a blank in its place. */
+export function erase(stream: string, id: string, options?: PagingOptions): Promise<Erased>;
+
+/** Erases all events before an id or a time for good. */
+export function eraseBefore(stream: string, bound: string | Date, options?: PagingOptions): Promise<Erased>;
 
 /** Deletes a stream, after this program's earlier appends to it. Makes one try, and rejects with status 404 if there is no such stream. */
 export function deleteStream(stream: string, options?: ServerOptions): Promise<void>;

@@ -794,6 +794,19 @@ export async function settingsAreReadChangedAndReset({ configure, settings }, st
   same([await settings(stream, direct), before.live_max_events], [before, 77]);
 }
 
+export async function oldEventsAndSingleOnesAreErased({ appendAll, erase, eraseBefore, read, tail }, stream, { direct }) {
+  await appendAll(stream, numbers(3), direct);
+  const ids = (await tail(stream, direct)).events.map(event => event.id);
+  for (const wrong of ['', '..', undefined]) {
+    await failureOf(erase(stream, wrong, direct));
+    await failureOf(eraseBefore(stream, wrong, direct));
+  }
+  same((await eraseBefore(stream, new Date(0), direct)).erased_through, null);
+  same((await eraseBefore(stream, ids[1], direct)).erased_through, ids[0]);
+  await erase(stream, ids[1], direct);
+  same(await dataOf(read(stream, direct)), [{ erased: true }, 2]);
+}
+
 export async function handlersRunSideBySideAndEndAsOne({ appendAll, consume, group }, stream, { direct }) {
   await appendAll(stream, numbers(3), { ...direct, finish: 'done' });
   const [together, seen] = [signal(), []];

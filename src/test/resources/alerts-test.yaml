@@ -36,6 +36,15 @@ tests:
           - {labels: '{alertname="TidemarkClientMemoryShort",instance="slow"}', value: 1}
   - interval: 1m
     input_series:
+      - {series: 'tidemark_collect_lag_seconds{instance="bad"}', values: 90x9}
+      - {series: 'tidemark_collect_lag_seconds{instance="good"}', values: 90 90 0x7}
+    promql_expr_test:
+      - expr: count by (alertname, instance) (ALERTS{alertstate="firing"})
+        eval_time: 6m
+        exp_samples:
+          - {labels: '{alertname="TidemarkCollectionLags",instance="bad"}', value: 1}
+  - interval: 1m
+    input_series:
       - {series: 'up{job="tidemark",instance="bad"}', values: 0x5}
       - {series: 'up{job="tidemark",instance="good"}', values: 1 1 1 0 1}
       - {series: 'up{job="other",instance="other"}', values: 0x5}

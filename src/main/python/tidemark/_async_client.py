@@ -5,6 +5,7 @@ from __future__ import annotations
 import asyncio
 import ssl
 from collections.abc import AsyncGenerator, Awaitable, Callable, Coroutine, Iterable
+from datetime import datetime
 from typing import TYPE_CHECKING, Any, TypeVar
 
 from . import _reader
@@ -123,6 +124,14 @@ class AsyncClient:
     async def configure(self, stream: str, /, **changes: object) -> dict[str, Any]:
         """Changes some settings, and returns all. None resets one. Creates the stream if necessary."""
         return await self._loops.current().configure(stream, changes)
+
+    async def erase(self, stream: str, event_id: str) -> dict[str, Any]:
+        """Erases one event for good. Readers get a blank in its place."""
+        return await self._loops.current().erase(stream, event_id)
+
+    async def erase_before(self, stream: str, bound: str | datetime) -> dict[str, Any]:
+        """Erases all events before an id or a time for good. The result has `erased_through`."""
+        return await self._loops.current().erase_before(stream, bound)
 
     async def delete(self, stream: str) -> bool:
         """Deletes a stream with its groups. Returns False if the last try found none."""

@@ -7,6 +7,7 @@ import ssl
 from collections.abc import AsyncGenerator, Callable, Generator, Iterable
 from concurrent.futures import Future
 from contextlib import closing
+from datetime import datetime
 from typing import TYPE_CHECKING, Any
 
 from . import _reader
@@ -135,6 +136,14 @@ class Client:
     def configure(self, stream: str, /, **changes: object) -> dict[str, Any]:
         """Changes some settings, and returns all. None resets one. Creates the stream if necessary."""
         return self._session.run(lambda session: session.configure(stream, changes))
+
+    def erase(self, stream: str, event_id: str) -> dict[str, Any]:
+        """Erases one event for good. Readers get a blank in its place."""
+        return self._session.run(lambda session: session.erase(stream, event_id))
+
+    def erase_before(self, stream: str, bound: str | datetime) -> dict[str, Any]:
+        """Erases all events before an id or a time for good. The result has `erased_through`."""
+        return self._session.run(lambda session: session.erase_before(stream, bound))
 
     def delete(self, stream: str) -> bool:
         """Deletes a stream with its groups. Returns False if the last try found none."""

@@ -1,6 +1,7 @@
 """All that a client owns in one process or event loop."""
 
 from collections.abc import Callable
+from datetime import datetime
 
 from ._connection import Connection
 from ._endpoint import Endpoint
@@ -46,6 +47,15 @@ class Session:
 
     async def configure(self, stream: str, changes: Json) -> Json:
         return dict((await self.connection.call("PUT", path_of(stream), changes | written(changes)))["settings"])
+
+    async def erase(self, stream: str, event_id: str) -> Json:
+        if not event_id.replace("-", "").isalnum():
+            raise ValueError(f"erase takes the id of an event, not {event_id!r}")
+        return await self.connection.call("DELETE", path_of(stream, "events", event_id))
+
+    async def erase_before(self, stream: str, bound: str | datetime) -> Json:
+        before, to = (None, bound) if isinstance(bound, datetime) else (bound, None)
+        return await self.connection.call("DELETE", path_of(stream, "events"), before=before, to=to)
 
     async def delete(self, stream: str) -> bool:
         await self.drain(stream)

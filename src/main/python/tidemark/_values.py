@@ -27,6 +27,8 @@ class Event:
     late: bool = False
     raw: str | None = field(default=None, compare=False, repr=False)
     """The exact text of JSON or of a `str`, and None for `bytes`. A `float` in `data` keeps only about 16 digits."""
+    erased: bool = field(default=False, repr=False)
+    """True for the blank of an erased event."""
 
 
 @dataclass(frozen=True, slots=True)

@@ -233,6 +233,7 @@ def event_of(message: Json) -> Event:
         deliveries=message.get("deliveries"),
         provisional=message.get("provisional", False),
         late=message.get("late", False),
+        erased=message.get("erased", False),
         raw=message.get("raw", message.get("text")),
     )
 

@@ -52,6 +52,17 @@ def test_each_way_to_read_has_the_exact_text(client, stream):
     assert [event.raw for event in client.tail(stream, filter="@.a").events] == texts[:1]
 
 
+def test_old_events_and_single_ones_are_erased(client, stream):
+    for number in range(3):
+        client.append(stream, number)
+    ids = [event.id for event in client.read(stream)]
+    with pytest.raises(ValueError, match="id of an event"):
+        client.erase(stream, "")
+    assert client.erase_before(stream, ids[1])["erased_through"] == ids[0]
+    client.erase(stream, ids[1])
+    assert [(event.data, event.erased) for event in client.read(stream)] == [({"erased": True}, True), (2, False)]
+
+
 def test_settings_are_read_changed_and_reset(client, stream):
     with pytest.raises(tidemark.NotFound):
         client.settings(stream)

@@ -67,7 +67,7 @@ async function askForSettings(stream, given, request) {
  * @param {string | undefined} url
  * @param {string} stream
  */
-function addressOfStream(url, stream) {
+export function addressOfStream(url, stream) {
   if (typeof stream !== 'string' || ['', '.', '..'].includes(stream)) throw unusable(`no stream can have the name '${stream}'`);
   return addressOf(url, stream, '');
 }

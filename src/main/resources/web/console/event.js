@@ -4,6 +4,7 @@ import { html, nothing } from '../lit-html/lit-html.js';
 import { ask, curl, streamPath } from './api.js';
 import { sourceLink } from './collection.js';
 import { copyButton } from './copy.js';
+import { Eraser } from './erase.js';
 import { bytes, dateTime, timeOf } from './format.js';
 import { dump, indented } from './message.js';
 import { choosable } from './painted.js';
@@ -25,6 +26,7 @@ export class OpenEvent {
     this.id = id;
     this.path = streamPath(stream, `/events/${encodeURIComponent(id)}`);
     this.draw = draw;
+    this.eraser = new Eraser(stream, id, draw);
     this.#load();
   }
 
@@ -68,6 +70,7 @@ export class OpenEvent {
                 : nothing
             }
             ${copyButton('Copy as curl', curl(this.path))}
+            ${this.eraser.view()}
           `
           : nothing
       }

@@ -2,11 +2,13 @@ package dev.tidemark.cli;
 
 import dev.tidemark.cli.events.AppendCommand;
 import dev.tidemark.cli.events.ConsumeCommand;
+import dev.tidemark.cli.events.EraseCommand;
 import dev.tidemark.cli.events.ExportCommand;
 import dev.tidemark.cli.events.ImportCommand;
 import dev.tidemark.cli.events.ReadCommand;
 import dev.tidemark.cli.events.TailCommand;
 import dev.tidemark.cli.terminal.Arguments;
+import dev.tidemark.cli.terminal.CollectionHint;
 import dev.tidemark.cli.terminal.CommandFailure;
 import dev.tidemark.cli.terminal.NearestName;
 import dev.tidemark.cli.terminal.Terminal;
@@ -105,6 +107,7 @@ public final class Main {
         commands.put("adopt", () -> command(new AdoptCommand(terminal)));
         commands.put("streams", () -> group(new StreamsCommand(terminal), StreamsCommand.SUBCOMMANDS));
         commands.put("groups", () -> group(new GroupsCommand(terminal), GroupsCommand.SUBCOMMANDS));
+        commands.put("erase", () -> command(new EraseCommand(terminal)));
         commands.put("verify", () -> command(new VerifyCommand(terminal)));
         commands.put("backup", () -> command(new BackupCommand(terminal)));
         commands.put("restore", () -> command(new RestoreCommand(terminal)));
@@ -167,7 +170,7 @@ public final class Main {
             return CommandLine.ExitCode.OK;
         }
         if (failure instanceof CommandFailure known) {
-            terminal.note(known.message());
+            terminal.note(CollectionHint.after(known.message()));
             return known.exitCode();
         }
         String message = failure.getMessage();

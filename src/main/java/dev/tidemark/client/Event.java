@@ -18,6 +18,7 @@ public final class Event {
     private final boolean provisional;
     private final boolean late;
     private final boolean finish;
+    private final boolean erased;
     private final byte[] payload;
     private final byte[] json;
 
@@ -38,6 +39,7 @@ public final class Event {
         provisional = fields.isTrue("provisional");
         late = fields.isTrue("late");
         finish = fields.isTrue("finish");
+        erased = fields.isTrue("erased");
         contentType = fields.text("content_type", "application/json");
         payload = payload(fields);
     }
@@ -108,6 +110,11 @@ public final class Event {
     /** True if the event came too late to be sorted by its claimed time. */
     public boolean late() {
         return late;
+    }
+
+    /** True for the blank of an erased event, whose payload is gone. */
+    public boolean isErased() {
+        return erased;
     }
 
     /** True for the last event of a finished stream. Reads and tails give it. Subscribers and workers never get it as an event. */

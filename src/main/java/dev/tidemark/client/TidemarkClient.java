@@ -11,6 +11,7 @@ import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.Collection;
 import java.util.Collections;
 import java.util.HashMap;
@@ -478,6 +479,28 @@ public final class TidemarkClient implements AutoCloseable {
     /** Changes settings as {@link #create} does, and returns all {@link #settings}. */
     public Map<String, String> configure(String stream, Map<String, ?> changes) {
         return settingsIn(put(stream, changes));
+    }
+
+    /** Erases one event for good. Readers get a blank in its place; see {@link Event#isErased}. */
+    public Erased erase(String stream, String id) {
+        if (!id.matches("[\\w-]+")) {
+            throw new IllegalArgumentException("erase takes the id of an event, not '" + id + "'");
+        }
+        return erased(Map.of(), "streams", stream, "events", id);
+    }
+
+    /** Erases all events before an id or a cursor for good. */
+    public Erased eraseBefore(String stream, String id) {
+        return erased(Map.of("before", id), "streams", stream, "events");
+    }
+
+    /** Erases all events before a time for good. */
+    public Erased eraseBefore(String stream, Instant time) {
+        return erased(Map.of("to", time.toString()), "streams", stream, "events");
+    }
+
+    private Erased erased(Map<String, String> query, String... path) {
+        return understood(call(http.request(query, path).DELETE()), Erased::new);
     }
 
     private static Map<String, String> settingsIn(HttpResponse<byte[]> response) {

@@ -505,7 +505,7 @@ class ConsoleIT {
         Map<String, String> environment =
                 Map.of("TIDEMARK_AUTH_TOKENS_FILE", dir.resolve("tokens.yaml").toString());
         try (ServerProcess server = ServerProcess.start(dir.resolve("data"), environment)) {
-            Api api = server.api();
+            Api api = SERVER.api();
             HttpRequest.Builder event = api.request("/v1/streams/guarded/events")
                     .header("Authorization", "Bearer " + admin)
                     .header("Content-Type", "application/json")
@@ -521,5 +521,22 @@ class ConsoleIT {
             page.open(server.url() + "/#screen=server");
             page.awaitText("Your token may not see the figures");
         }
+    }
+
+    @Test
+    void erasingShowsTheNumberOfEventsAndAsks() {
+        Api api = SERVER.api();
+        api.append("forgotten", List.of("1", "2", "3", "4"));
+        String events = Api.stream("forgotten") + "/events";
+        open("#stream=forgotten&event=" + Api.ids(api.events(events)).get(2));
+        page.awaitText("Erase all before");
+        page.click(".erase-older");
+        page.awaitText("Erase 2 events?");
+        page.click(".veil .danger");
+        page.awaitText("Erased.");
+        page.click(".erase");
+        page.awaitText("Erase 1 event?");
+        page.click(".veil .danger");
+        Waiting.await().untilAsserted(() -> assertEquals(List.of("{\"erased\":true}", "4"), api.payloads(events)));
     }
 }

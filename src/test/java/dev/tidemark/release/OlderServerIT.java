@@ -218,6 +218,16 @@ class OlderServerIT extends NewerFormatContract {
         assertSampleIsRefused(DurableFormatIT.SAMPLE, "copy");
     }
 
+    boolean lacksErasures() {
+        return format() < StoredFormat.ERASURES;
+    }
+
+    @Test
+    @EnabledIf("lacksErasures")
+    void placesWithErasuresAndCollectionsAreRefusedAndStayAsTheyAre() throws Exception {
+        assertSampleIsRefused(ErasuresFormatIT.SAMPLE, "copy");
+    }
+
     boolean lacksPieces() {
         return format() < StoredFormat.PIECES;
     }

@@ -61,7 +61,8 @@ final class Recorder {
                 new YoungFormatIT(),
                 new OrderKeyFormatIT(),
                 new PiecesFormatIT(),
-                new DurableFormatIT())) {
+                new DurableFormatIT(),
+                new ErasuresFormatIT())) {
             format.pack(Files.createDirectories(work), folder.resolve(Release.FORMATS));
             Trees.delete(work);
         }

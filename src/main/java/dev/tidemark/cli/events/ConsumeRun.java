@@ -1,5 +1,6 @@
 package dev.tidemark.cli.events;
 
+import dev.tidemark.cli.terminal.CollectionHint;
 import dev.tidemark.cli.terminal.CommandFailure;
 import dev.tidemark.cli.terminal.Terminal;
 import dev.tidemark.client.Consume;
@@ -120,7 +121,8 @@ final class ConsumeRun implements Handler {
         }
         if (!lossNoted) {
             lossNoted = true;
-            terminal.note(why.detail() + (why.status() == 404 ? " yet; waiting for it" : "; trying again"));
+            terminal.note(CollectionHint.after(
+                    why.detail() + (why.status() == 404 ? " yet; waiting for it" : "; trying again")));
         }
     }
 

@@ -1,5 +1,6 @@
 package dev.tidemark.cli.events;
 
+import dev.tidemark.cli.terminal.CollectionHint;
 import dev.tidemark.cli.terminal.CommandFailure;
 import dev.tidemark.cli.terminal.ServerOptions;
 import dev.tidemark.cli.terminal.Terminal;
@@ -34,7 +35,7 @@ final class StartOptions {
 
     /** The note for a stream that is waited for. */
     static String waitingFor(String stream) {
-        return "there is no stream '" + Problem.quote(stream) + "' yet; waiting for it";
+        return CollectionHint.after("there is no stream '" + Problem.quote(stream) + "' yet; waiting for it");
     }
 
     /** With {@code --wait}, returns once the stream exists. */

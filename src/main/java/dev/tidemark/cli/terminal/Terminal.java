@@ -100,7 +100,7 @@ public final class Terminal {
 
     /** Asks a question that is answered with y or n. If nobody sits at a terminal, the answer is yes. */
     public boolean agrees(String question) {
-        if (!inIsTerminal || !errIsTerminal) {
+        if (!canAsk()) {
             return true;
         }
         err.print(inLine(question) + " [y/N] ");
@@ -115,6 +115,10 @@ public final class Terminal {
         } catch (IOException e) {
             return false;
         }
+    }
+
+    public boolean canAsk() {
+        return inIsTerminal && errIsTerminal;
     }
 
     /** Prints bytes to the standard output; they may stay in a buffer until {@link #flush}. */

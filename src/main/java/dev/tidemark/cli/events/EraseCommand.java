@@ -1,0 +1,105 @@
+package dev.tidemark.cli.events;
+
+import dev.tidemark.cli.terminal.Arguments;
+import dev.tidemark.cli.terminal.CommandFailure;
+import dev.tidemark.cli.terminal.Terminal;
+import dev.tidemark.cli.terminal.TimeArgument;
+import dev.tidemark.client.Erased;
+import dev.tidemark.client.Event;
+import dev.tidemark.client.EventReader;
+import dev.tidemark.client.ReadRange;
+import dev.tidemark.client.TidemarkClient;
+import dev.tidemark.client.wire.JsonFields;
+import dev.tidemark.event.id.Problem;
+import java.io.IOException;
+import java.io.InputStream;
+import java.time.Instant;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Option;
+
+/** {@code erase}: counts the events that would go, asks, and erases them. */
+@Command(name = "erase", description = "Erase a stream's old events, or one event, for good.")
+public final class EraseCommand extends StreamCommand {
+    @Option(names = "--before", paramLabel = "ID", description = "Erase all events before this event id or cursor.")
+    private @Nullable String before;
+
+    @Option(
+            names = "--to",
+            paramLabel = "TIME",
+            description = "Erase all events before this time: " + TimeArgument.FORMS + ".")
+    private @Nullable String to;
+
+    @Option(names = "--id", paramLabel = "ID", description = "Erase this event, and leave a blank.")
+    private @Nullable String id;
+
+    @Option(names = "--yes", description = "Don't ask. Needed without a terminal.")
+    private boolean yes;
+
+    public EraseCommand(Terminal terminal) {
+        super(terminal);
+    }
+
+    @Override
+    public void run() {
+        List<String> bounds = Stream.of(before, to, id).filter(Objects::nonNull).toList();
+        if (bounds.size() != 1 || bounds.get(0).isEmpty()) {
+            throw CommandFailure.usage("give exactly one of --before, --to and --id, with a value");
+        }
+        String name = Arguments.stream(stream);
+        String bound = bounds.get(0);
+        Instant time = to == null ? null : Instant.ofEpochMilli(TimeArgument.parseStartMs("--to", to));
+        ReadRange range = time == null
+                ? ReadRange.all().parameter("before", bound)
+                : ReadRange.all().parameter("to", time.toString());
+        String events = id == null ? server.ask(client -> count(client, name, range.takingGaps(gap -> {}))) : "1 event";
+        if (!yes
+                && !(terminal.canAsk()
+                        && terminal.agrees("Erase " + events + " of '" + Problem.visible(name) + "' for good?"))) {
+            throw CommandFailure.refused("nothing was erased; --yes erases " + events);
+        }
+        Erased erased = server.ask(client -> id != null
+                ? client.erase(name, bound)
+                : time == null ? client.eraseBefore(name, bound) : client.eraseBefore(name, time));
+        terminal.print(stream + ": " + events + " erased\n");
+        terminal.flush();
+        erased.hint().ifPresent(terminal::note);
+    }
+
+    /** Reads only the range's last millisecond, and lets the server count the rest. */
+    private static String count(TidemarkClient client, String name, ReadRange range) {
+        long lastMs = 0;
+        long events = 0;
+        try (EventReader newest = client.read(name, range.newestFirst())) {
+            while (newest.hasNext()) {
+                Event event = newest.next();
+                if (event.at() < lastMs) {
+                    break;
+                }
+                lastMs = event.at();
+                events += event.isFinish() ? 0 : 1;
+            }
+        }
+        if (lastMs == 0) {
+            return "0 events";
+        }
+        try (InputStream response = client.call(
+                "GET",
+                Map.of("from", "0", "to", TimeArgument.parameter(lastMs), "buckets", "1"),
+                "streams",
+                name,
+                "counts")) {
+            JsonFields counts = JsonFields.of(response.readAllBytes());
+            events += counts.objects("buckets").stream()
+                    .mapToLong(bucket -> bucket.number("events", 0))
+                    .sum();
+            return (counts.isTrue("exact") ? "" : "about ") + events + (events == 1 ? " event" : " events");
+        } catch (IOException e) {
+            throw CommandFailure.notReachable(CommandFailure.lost(client.toString(), e));
+        }
+    }
+}
