@@ -289,6 +289,10 @@ export interface GroupSettings {
   ordered: boolean;
   /** A path such as `@.account`. Events with the same value there are handled in turn. Fixed at creation. */
   order_key?: string;
+  /** With `order_key`: so many events may wait outside `max_pending`. */
+  max_waiting?: number;
+  /** Each event is due this long after its own time, such as `30m`. */
+  delay?: string;
   filter: string | null;
   on_gap: 'continue' | 'stop';
 }

@@ -2551,6 +2551,13 @@ components:
           description: One holder at a time. If one event is released or due, all are, and they come again before new ones.
           type: boolean
           examples: [false, true]
+        delay:
+          description: Each event is due this long after its own time. Missing if there is none.
+          type: string
+        max_waiting:
+          description: So many events may wait for their key outside `max_pending`. Missing if it isn't set.
+          type: integer
+          format: int64
         order_key:
           description: The path of a key. At most one event of a key is held, and its events come in order. Missing if there is none.
           type: string
@@ -2590,6 +2597,15 @@ components:
           description: One holder at a time. If one event is released or due, all are, and they come again before new ones.
           type: [boolean, 'null']
           examples: [false, true]
+        delay:
+          description: Each event is due this long after its own time; 1ms to 366d.
+          type: [string, 'null']
+          examples: [30m]
+        max_waiting:
+          description: With `order_key`, so many events may wait for their key outside `max_pending`; 1 to 100,000.
+          type: [integer, 'null']
+          format: int64
+          examples: [20000]
         order_key:
           description: The path of a key, as in filters, whose events are delivered in turn. Fixed at creation. Not with `ordered`.
           type: [string, 'null']

@@ -55,6 +55,9 @@ public final class StoredFormat {
     /** The format that brought erasures. */
     public static final int ERASURES = 10;
 
+    /** The format that brought groups with {@code delay} or {@code max_waiting}. */
+    public static final int WAITING_JOBS = 10;
+
     private StoredFormat() {}
 
     /** The newest format that this version reads. It rises with each number that is given above. */

@@ -31,6 +31,9 @@ public final class GroupLimits {
     /** Longest {@code ack_wait}, and longest delay of a release. */
     public static final long DELAY_MS_MAX = 7 * 86_400_000L;
 
+    /** Longest {@code delay} of a group. */
+    public static final long GROUP_DELAY_MS_MAX = 366 * 86_400_000L;
+
     /** Most bytes of UTF-8 in the name of a group or consumer, and in the reason of a rejection. */
     public static final int NAME_BYTES_MAX = 200;
 

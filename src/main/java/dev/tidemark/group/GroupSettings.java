@@ -18,6 +18,8 @@ import org.jspecify.annotations.Nullable;
  * @param ordered true for one holder at a time
  * @param filter null for all events; fixed at creation
  * @param orderKey the path of the key whose events go in turn; null for none; fixed at creation
+ * @param waitingMax so many events may wait for their key outside {@code pendingMax}; 0 if it isn't set
+ * @param delayMs each event is due this long after its own time; 0 if it isn't set
  */
 public record GroupSettings(
         long ackWaitMs,
@@ -26,9 +28,11 @@ public record GroupSettings(
         boolean ordered,
         @Nullable String filter,
         boolean stopsAtGap,
-        @Nullable String orderKey) {
+        @Nullable String orderKey,
+        int waitingMax,
+        long delayMs) {
 
-    public static final GroupSettings DEFAULT = new GroupSettings(30_000, 10, 1_000, false, null, false, null);
+    public static final GroupSettings DEFAULT = new GroupSettings(30_000, 10, 1_000, false, null, false, null, 0, 0);
 
     /** The settings with which a group behaves as in Redis. */
     public static final Map<String, @Nullable Object> OF_REDIS =
@@ -46,8 +50,18 @@ public record GroupSettings(
         }
     }
 
+/** Checks what only all settings of a group can tell, and a request with some changes can't. */
+public void checkWhole() {
+        if (waitingMax > 0 && orderKey == null) {
+            throw Problem.badParameter("max_waiting", "max_waiting needs order_key; without it, use max_pending");
+        }
+}
+
     /** The oldest {@link StoredFormat} whose servers understand a journal with these settings. */
     public int storedFormat() {
+        if (waitingMax > 0 || delayMs > 0) {
+            return StoredFormat.WAITING_JOBS;
+        }
         return orderKey != null || (filter != null && Filter.parse(filter).usesHasText())
                 ? StoredFormat.ORDER_KEYS
                 : StoredFormat.GROUPS;
@@ -62,6 +76,8 @@ public record GroupSettings(
     public GroupSettings with(Map<String, @Nullable Object> changes) {
         Map<String, @Nullable Object> all = written();
         all.put(KeyPath.SETTING, orderKey);
+        all.putIfAbsent("max_waiting", null);
+        all.putIfAbsent("delay", null);
         Map<String, @Nullable Object> defaults = DEFAULT.written();
         changes.forEach((key, value) -> {
             if (!all.containsKey(key)) {
@@ -73,7 +89,9 @@ public record GroupSettings(
             all.put(key, value == null ? defaults.get(key) : value);
         });
         return new GroupSettings(
-                NONE.equals(all.get("ack_wait")) ? Units.NONE : ackWaitMs(String.valueOf(all.get("ack_wait"))),
+                NONE.equals(all.get("ack_wait"))
+                        ? Units.NONE
+                        : durationMs(all, "ack_wait", GroupLimits.DELAY_MS_MAX, ", or none"),
                 NONE.equals(all.get("max_deliveries"))
                         ? Units.NONE
                         : count(all, "max_deliveries", DELIVERIES_MAX, ", or none"),
@@ -81,7 +99,9 @@ public record GroupSettings(
                 isSecond(all, "ordered", "false", "true"),
                 filter(all.get("filter")),
                 isSecond(all, "on_gap", "continue", "stop"),
-                orderKey(all.get(KeyPath.SETTING)));
+                orderKey(all.get(KeyPath.SETTING)),
+                all.get("max_waiting") == null ? 0 : (int) count(all, "max_waiting", GroupLimits.KEPT_MAX, ", or null"),
+                all.get("delay") == null ? 0 : durationMs(all, "delay", GroupLimits.GROUP_DELAY_MS_MAX, ", or null"));
     }
 
     /** All settings as users write them. */
@@ -97,18 +117,25 @@ public record GroupSettings(
         if (orderKey != null) {
             written.put(KeyPath.SETTING, orderKey);
         }
+        if (waitingMax > 0) {
+            written.put("max_waiting", waitingMax);
+        }
+        if (delayMs > 0) {
+            written.put("delay", Units.formatDuration(delayMs));
+        }
         return written;
     }
 
-    private static long ackWaitMs(String text) {
+    private static long durationMs(Map<String, @Nullable Object> all, String key, long max, String besides) {
+        String text = String.valueOf(all.get(key));
         long ms;
         try {
             ms = Units.parseDurationMs(text);
         } catch (IllegalArgumentException e) {
-            throw Problem.badParameter("ack_wait", "ack_wait: " + e.getMessage() + ", or none");
+            throw Problem.badParameter(key, key + ": " + e.getMessage() + besides);
         }
-        if (ms < 1 || ms > GroupLimits.DELAY_MS_MAX) {
-            throw wrong("ack_wait", text, "1ms to " + Units.formatDuration(GroupLimits.DELAY_MS_MAX) + ", or none");
+        if (ms < 1 || ms > max) {
+            throw wrong(key, text, "1ms to " + Units.formatDuration(max) + besides);
         }
         return ms;
     }

@@ -81,6 +81,36 @@ class GroupScriptsTest {
     }
 
     @Test
+    void aDelayAndALongQueueOutliveATakeOver() throws Exception {
+        play(CLUSTER, "", s -> {
+            List<Position> ids =
+                    begin(s, 5, Map.of("delay", "60s", "order_key", "@.key", "max_pending", 2, "max_waiting", 9));
+            s.run(2_000);
+            List<Position> other = s.appendAll("s", List.of("{\"key\":2}"), ProducerHeaders.NONE);
+            assertEquals(List.of(), take(s, 9));
+            s.killAndStart();
+            assertEquals(List.of(), take(s, 9));
+            assertEquals(1, s.call(backend -> backend.groups().show(GROUP)).behindMs());
+            s.run(35_000);
+            assertComesAt(s, ids.get(0), ids.get(0).ms() + 60_000);
+            assertComesAt(s, other.get(0), other.get(0).ms() + 60_000);
+        });
+    }
+
+    /** A take that waits gets this event alone, on time, as its first delivery. */
+    private static void assertComesAt(ShardScene s, Position id, long dueMs) {
+        Take take = new Take("w", 9, 1 << 20, 30_000, List.of(), Take.Mode.PLAIN, s.world.random.nextLong() | 1);
+        assertEquals(
+                List.of(id),
+                ids(s.call(backend -> backend.groups().take(GROUP, take)).events()));
+        PendingQuery one = new PendingQuery(false, id, id, null, 0, 1, true);
+        PendingPage.Event held =
+                s.call(backend -> backend.groups().pending(GROUP, one)).events().get(0);
+        assertEquals(1, held.deliveries());
+        assertEquals(0, Math.floorDiv(held.givenMs() - dueMs, 1_000), "seconds after the due time");
+    }
+
+    @Test
     void anAcknowledgementIsStoredBeforeItsResponse() throws Exception {
         play(SERVER, "", s -> {
             List<Position> ids = begin(s, 3, Map.of());

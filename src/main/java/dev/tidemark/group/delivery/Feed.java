@@ -20,6 +20,7 @@ import java.util.Deque;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** The part of a stream above a group's position that has been read ahead. One event loop, and one read at a time. */
@@ -60,6 +61,11 @@ final class Feed {
     private final Source source;
     private final @Nullable Sieve sieve;
     private final Deque<Item> items = new ArrayDeque<>();
+
+    /** The stretches behind {@link #items} that {@link #admitDue} hasn't let through yet. */
+    private final Deque<Item> early = new ArrayDeque<>(1);
+
+    private final long delayMs;
     private int events;
     private long bytes;
 
@@ -82,6 +88,7 @@ final class Feed {
 
     Feed(Source source, Group group) {
         this.source = source;
+        delayMs = group.settings.delayMs();
         String filter = group.settings.filter();
         sieve = filter == null ? null : new Sieve(Filter.parse(filter));
         known = new HashSet<>(group.known);
@@ -94,9 +101,13 @@ final class Feed {
 
     /** Heap of the pages that the feed keeps. */
     long keptBytes() {
-        long kept = scan == null ? 0 : scan.keptBytes();
+        return (scan == null ? 0 : scan.keptBytes()) + heapBytes(items) + heapBytes(early);
+    }
+
+    private static long heapBytes(Deque<Item> stretches) {
+        long kept = 0;
         Chunk last = null;
-        for (Item item : items) {
+        for (Item item : stretches) {
             if (item.events != null && item.events.chunk() != last) {
                 last = item.events.chunk();
                 kept += last.heapBytes();
@@ -108,6 +119,7 @@ final class Feed {
     /** True if more reading wouldn't change a take. */
     boolean suffices(int eventsMax, long bytesMax, boolean stopsAtGap) {
         return events >= eventsMax
+                || hasEarly()
                 || (events > 0 && bytes >= bytesMax)
                 || (stopsAtGap && items.stream().anyMatch(item -> item.gap != null));
     }
@@ -140,7 +152,7 @@ final class Feed {
 
     /** True if the stream has events within {@link #gapAhead}. */
     boolean hasEventsWithin(Gap gap) {
-        return items.stream()
+        return Stream.concat(items.stream(), early.stream())
                 .anyMatch(item -> item.events != null && !item.events.first().isAfter(gap.to()));
     }
 
@@ -224,7 +236,7 @@ final class Feed {
         known.removeIf(passed -> !passed.to().isAfter(behind));
         known.addAll(KnownGap.above(behind, List.of(gap)));
         ordinal = -1;
-        items.add(new Item(null, gap, Math.max(1, count), through, ordinal));
+        enqueue(new Item(null, gap, Math.max(1, count), through, ordinal));
     }
 
     /** A group passes the finish of its stream without giving it. */
@@ -242,8 +254,6 @@ final class Feed {
                 all.isEmpty() ? List.<Slice>of() : sieve == null ? withoutBlanks(all) : sieve.keep(List.of(all))) {
             skip(new Slice(all.chunk(), from, kept.from()), kept.from() - from);
             addKept(kept);
-            events += kept.count();
-            bytes += kept.jsonBytes();
             from = kept.to();
         }
         skip(new Slice(all.chunk(), from, all.to()), all.to() - from);
@@ -279,21 +289,76 @@ final class Feed {
             Slice run = new Slice(chunk, from, to);
             Gap gap = isNotice ? new Gap(through, run.first(), Gap.Reason.LOST) : null;
             reach(run);
-            items.add(new Item(run, gap, 0, through, ordinal));
+            enqueue(new Item(run, gap, 0, through, ordinal));
         }
     }
 
     private void skip(Slice skipped, int filtered) {
         if (!skipped.isEmpty()) {
             reach(skipped);
-            long before = !items.isEmpty() && items.getLast().isSkipped() ? items.removeLast().count : 0;
-            items.add(new Item(null, null, before + filtered, through, ordinal));
+            enqueue(new Item(null, null, filtered, through, ordinal));
         }
     }
 
     private void reach(Slice slice) {
         through = slice.last();
         ordinal = slice.chunk().ordinal(slice.to() - 1);
+    }
+
+    private void enqueue(Item item) {
+        if (delayMs > 0) {
+            early.add(item);
+        } else {
+            admit(item);
+        }
+    }
+
+    private void admit(Item item) {
+        if (item.events != null) {
+            events += item.events.count();
+            bytes += item.events.jsonBytes();
+        }
+        boolean joins = item.isSkipped() && !items.isEmpty() && items.getLast().isSkipped();
+        items.add(
+                joins ? new Item(null, null, items.removeLast().count + item.count, item.through, item.ordinal) : item);
+    }
+
+    // ---- the group's delay
+
+    /** Lets takes see all that comes before the first event that is too young. */
+    void admitDue(long wallMs) {
+        while (dueMs() <= wallMs) {
+            Item item = early.remove();
+            Slice run = item.events;
+            if (run == null || dueMs(run.last()) <= wallMs) {
+                admit(item);
+                continue;
+            }
+            Chunk chunk = run.chunk();
+            int to = run.from();
+            while (dueMs(chunk.position(to)) <= wallMs) {
+                to++;
+            }
+            admit(new Item(new Slice(chunk, run.from(), to), null, 0, chunk.position(to - 1), chunk.ordinal(to - 1)));
+            early.addFirst(new Item(new Slice(chunk, to, run.to()), null, 0, item.through, item.ordinal));
+        }
+    }
+
+    boolean hasEarly() {
+        return !early.isEmpty();
+    }
+
+    /** The wall time at which {@link #admitDue} has more; {@link Long#MAX_VALUE} for never. */
+    long dueMs() {
+        if (early.isEmpty()) {
+            return Long.MAX_VALUE;
+        }
+        Slice run = early.element().events;
+        return run == null ? 0 : dueMs(run.first());
+    }
+
+    private long dueMs(Position id) {
+        return id.hasTime() ? id.ms() + delayMs : 0;
     }
 
     // ---- taking

@@ -65,6 +65,12 @@ final class Group {
     /** Number of pending events above the position; counted only with {@link #keys}. */
     private int above;
 
+    /** Number of events without a key that were passed since the load. */
+    long keyless;
+
+    /** True if an event with a key was passed since the load. */
+    boolean hasSeenKey;
+
     /** Heap of the failures of pending and dead events. */
     private long failureBytes;
 
@@ -109,7 +115,20 @@ final class Group {
 
     /** Number of events that {@code max_pending} lets a group with keys add. Those above the position don't count. */
     int roomToPass() {
-        return Math.max(0, settings.pendingMax() - pending.size() + above);
+        int extra = isServerCrowded() ? 0 : settings.waitingMax();
+        return roomForKeys() <= 0 ? 0 : Math.max(0, settings.pendingMax() + extra - pending.size() + above);
+    }
+
+    /** Number of keys that may be added. With {@code max_waiting}, the first event of each key takes a place in {@code max_pending}. */
+    int roomForKeys() {
+        return keys == null || settings.waitingMax() == 0
+                ? Integer.MAX_VALUE
+                : settings.pendingMax() - (above == 0 ? keys.size() : keys.sizeThrough(position));
+    }
+
+    /** True if {@code max_waiting} doesn't count, so that other groups have room. */
+    boolean isServerCrowded() {
+        return ports.kept() > GroupLimits.PROCESS_KEPT_MAX / 4 * 3;
     }
 
     /** True if a group with keys has pending events that the position has yet to pass again. */

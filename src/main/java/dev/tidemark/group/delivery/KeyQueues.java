@@ -101,6 +101,18 @@ final class KeyQueues {
         return waiting;
     }
 
+    /** Number of keys. */
+    int size() {
+        return queues.size();
+    }
+
+    /** Number of keys that have an event up to a position. */
+    int sizeThrough(Position position) {
+        return (int) queues.values().stream()
+                .filter(queue -> !queue.events.firstKey().isAfter(position))
+                .count();
+    }
+
     /** The key with the most pending events. There must be one. */
     Backlog longest() {
         Queue longest = Collections.max(queues.values(), Comparator.comparingInt(queue -> queue.events.size()));

@@ -60,6 +60,7 @@ final class KeySearch {
         private final Set<Long> seen = new HashSet<>();
         private int roomToPass = group.roomToPass();
         private int roomToKeep = group.roomToKeep();
+        private int roomForKeys = group.roomForKeys();
         private int eventsWanted;
         private long bytesWanted;
 
@@ -79,14 +80,17 @@ final class KeySearch {
         @Override
         public boolean admits(Chunk chunk, int index) {
             Position id = chunk.position(index);
-            if (isFull() || !makesRoomFor(id)) {
+            if (isFull() || roomForKeys <= 0 || !makesRoomFor(id)) {
                 return false;
             }
             long key = path.key(chunk.type(index), chunk.slab(), chunk.payloadStart(index), chunk.payloadLength(index));
             if (seen.add(key) && queues.allows(key, id)) {
                 eventsWanted--;
+                roomForKeys--;
                 bytesWanted -= chunk.jsonLength(index);
             }
+            group.keyless += key == KeyPath.NONE ? 1 : 0;
+            group.hasSeenKey |= key != KeyPath.NONE;
             ids.add(id);
             keys.add(key);
             copies.add(id, new Slice(chunk, index, index + 1));

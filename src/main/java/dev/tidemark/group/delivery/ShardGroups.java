@@ -296,7 +296,7 @@ public final class ShardGroups implements Groups {
     private <T> Future<T> hand(GroupId group, int events, BiFunction<StreamGroups, Lease, Future<T>> call) {
         Lease handed = lane(group.stream()).memory().lease(MemoryUse.TAKES);
         return handed.until(call(group, groups -> {
-            Future<?> count = census.before(events);
+            Future<?> count = census.before(events + groups.waitingMax(group));
             return count == null
                     ? call.apply(groups, handed)
                     : count.compose(counted -> call(group, again -> call.apply(again, handed)));

@@ -85,6 +85,12 @@ final class StreamGroups {
         return Future.succeededFuture(this).compose(call).andThen(ended -> underWay.decrementAndGet());
     }
 
+    /** Number of events that a take may add besides those that it gets. */
+    int waitingMax(GroupId id) {
+        Group group = ledger.find(id.name());
+        return group == null ? 0 : group.settings.waitingMax();
+    }
+
     long calls() {
         return calls;
     }
@@ -93,7 +99,10 @@ final class StreamGroups {
     boolean isAtRest() {
         return underWay.get() == 0
                 && ledger.journal.stored().succeeded()
-                && ledger.groups().stream().allMatch(group -> group.keptCount() == 0);
+                && ledger.groups().stream()
+                        .allMatch(group ->
+                                // A view at rest couldn't tell when a delayed event falls behind.
+                                group.keptCount() == 0 && group.settings.delayMs() == 0);
     }
 
     void close(Problem why) {
@@ -164,11 +173,12 @@ final class StreamGroups {
 
     Future<Groups.Put> put(GroupId id, Start start, Map<String, @Nullable Object> settings, Groups.Existing existing) {
         if (ledger.find(id.name()) != null) {
-            return with(id, parts -> change(parts, settings, existing))
+            return with(id, parts -> change(parts, settings, existing, parts.group.settings.storedFormat()))
                     .compose(changed -> show(id))
                     .map(info -> new Groups.Put(info, false));
         }
         GroupSettings wanted = GroupSettings.DEFAULT.with(settings);
+wanted.checkWhole();
         return Starts.find(ledger.source, start)
                 .compose(found -> log.mark(wanted.storedFormat()).map(found))
                 .compose(found -> ledger.find(id.name()) == null
@@ -192,7 +202,9 @@ final class StreamGroups {
         return archived(show(id)).map(info -> new Groups.Put(info, true));
     }
 
-    private Future<Void> change(Parts parts, Map<String, @Nullable Object> changes, Groups.Existing existing) {
+    /** @param marked a format with which the journal is known to be marked */
+    private Future<Void> change(
+            Parts parts, Map<String, @Nullable Object> changes, Groups.Existing existing, int marked) {
         GroupSettings before = parts.group.settings;
         GroupSettings settings = before.with(changes);
         if (existing == Groups.Existing.KEEP || settings.equals(before)) {
@@ -206,7 +218,16 @@ final class StreamGroups {
         }
         checkFixed(parts.group, "filter", before.filter(), settings.filter());
         checkFixed(parts.group, KeyPath.SETTING, before.orderKey(), settings.orderKey());
+settings.checkWhole();
+        int format = settings.storedFormat();
+        if (format > marked) {
+            return log.mark(format)
+                    .compose(done -> with(ledger.id(parts.group), now -> change(now, changes, existing, format)));
+        }
         parts.verbs.change(new Change.Define(settings));
+        if (settings.delayMs() != before.delayMs()) {
+            parts.takes.moved();
+        }
         return archived(Future.succeededFuture());
     }
 

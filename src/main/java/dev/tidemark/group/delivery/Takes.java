@@ -198,7 +198,7 @@ final class Takes {
         return skippable == null ? group.position : skippable;
     }
 
-    /** Drops what was read ahead, because the position was set. */
+    /** Drops what was read ahead, because the position or the delay was set. */
     void moved() {
         dropPages();
         ask++;
@@ -295,6 +295,7 @@ final class Takes {
         Throwable away = failedAsk == ask ? failure : null;
         Feed ahead = feed == null ? new Feed(ledger.source, group) : feed;
         feed = ahead;
+        ahead.admitDue(ledger.ports.clock().wallMs());
         boolean seeksKeys = keySearch != null && keySearch.advance(ahead, take, untold);
         Offer offer = Offer.of(group, take);
         if (take.max() > 0 && needsFetch(next, offer, away)) {
@@ -383,6 +384,7 @@ final class Takes {
 
     private boolean isSearching(Waiting next) {
         return feed != null
+                && !feed.hasEarly()
                 && feed.endAsk < next.ask
                 && Offer.of(group, next.take).room() > 0;
     }
@@ -489,6 +491,9 @@ final class Takes {
     private void setAlarm() {
         long nowMs = ledger.ports.nowMs();
         long atMs = waiting.isEmpty() ? usedMs + REST_MS : Math.min(group.nextDueMs(), nextLookMs(nowMs));
+        if (!waiting.isEmpty() && feed != null && feed.hasEarly()) {
+            atMs = Math.min(atMs, nowMs + feed.dueMs() - ledger.ports.clock().wallMs());
+        }
         atMs = reading ? Math.max(atMs, nowMs + RETRY_MS) : atMs;
         if (atMs < alarmMs) {
             cancelAlarm.run();

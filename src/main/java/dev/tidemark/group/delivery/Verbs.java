@@ -68,6 +68,11 @@ final class Verbs {
                     Problem.Kind.CONFLICT,
                     option + " would break the order of " + ledger.id(group) + ", which has order_key; leave it out");
         }
+        if (group.settings.delayMs() > 0) {
+            throw new Problem(
+                    Problem.Kind.CONFLICT,
+                    option + " isn't allowed in " + ledger.id(group) + ", which has a delay; leave it out");
+        }
     }
 
     /**

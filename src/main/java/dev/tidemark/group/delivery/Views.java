@@ -62,7 +62,11 @@ final class Views {
             behind = id == null ? 0 : Math.max(1, lastOrdinal - next.ordinal() + (finish == null ? 1 : 0));
         }
         if (next != null && (id == null || id.hasTime())) {
-            behindMs = id == null ? 0 : Math.max(0, ledger.ports.clock().wallMs() - id.ms());
+            // Clients take 0 for "nothing is left", so an event that isn't due counts as 1.
+            long leastMs = Math.min(1, group.settings.delayMs());
+            behindMs = id == null
+                    ? 0
+                    : Math.max(leastMs, ledger.ports.clock().wallMs() - id.ms() - group.settings.delayMs());
         }
         return new GroupInfo(
                 ledger.id(group),
@@ -90,7 +94,7 @@ final class Views {
             return 0L;
         }
         Kept first = group.pending.firstEntry().getValue();
-        long sinceMs = first.id.hasTime() ? first.id.ms() : first.mark.givenMs();
+        long sinceMs = first.id.hasTime() ? first.id.ms() + group.settings.delayMs() : first.mark.givenMs();
         return sinceMs == 0 ? null : Math.max(0, ledger.ports.clock().wallMs() - sinceMs);
     }
 
@@ -118,21 +122,6 @@ final class Views {
                 .orElse(Position.ZERO);
     }
 
-    /** The reason why a key holds up the others, in words; empty if none does. */
-    private String blockage() {
-        KeyQueues keys = group.keys;
-        if (keys == null || keys.waiting() == 0 || group.roomToPass() > 0) {
-            return "";
-        }
-        KeyQueues.Backlog longest = keys.longest();
-        return longest.events() < 2
-                ? ""
-                : "no new keys are delivered, because waiting events fill max_pending; the longest queue has "
-                        + longest.events() + " events, and begins with "
-                        + ledger.source.id().generation().idText(longest.first())
-                        + "; acknowledge or reject that event, or raise max_pending";
-    }
-
     private String trouble(Pages.@Nullable First next) {
         if (next == null) {
             return "the stream can't be read now";
@@ -142,7 +131,10 @@ final class Views {
                 || next.gapsMet().stream().anyMatch(gap -> !group.known.contains(KnownGap.of(gap)));
         return atGap && group.settings.stopsAtGap()
                 ? "events are missing, and on_gap is stop; move the group to go on"
-                : group.roomToKeep() > 0 ? blockage() : group.fullness();
+                : group.roomToKeep() > 0
+                        ? Blockage.of(
+                                ledger, group, next.id() != null && !Objects.equals(next.id(), ledger.source.finish()))
+                        : group.fullness();
     }
 
     private List<GroupInfo.Consumer> consumers() {

@@ -53,7 +53,9 @@ class JournalCodecTest {
                 order == 0,
                 random.nextBoolean() ? null : "@.a == \"b\"",
                 random.nextBoolean(),
-                order == 1 ? "@['a b'][0]" : null);
+                order == 1 ? "@['a b'][0]" : null,
+                order == 1 ? random.nextInt(3) * 50_000 : 0,
+                random.nextInt(3) * 90_001L);
     }
 
     private static Change hold(Random random) {
