@@ -291,6 +291,8 @@ export interface GroupSettings {
   order_key?: string;
   /** With `order_key`: so many events may wait outside `max_pending`. */
   max_waiting?: number;
+  /** The path of each event's due time, such as `@.send_at`. Fixed at creation. */
+  due_at?: string;
   /** Each event is due this long after its own time, such as `30m`. */
   delay?: string;
   filter: string | null;
@@ -309,6 +311,9 @@ export interface GroupInfo {
   behind: number | null;
   behind_ms: number | null;
   oldest_pending_ms?: number | null;
+  /** With `due_at`: pending events that wait for their time. */
+  scheduled?: number;
+  next_due_in_ms?: number | null;
   /** With `order_key`: pending events that wait for their key. */
   waiting?: number;
   acknowledged: number;
@@ -340,7 +345,7 @@ export interface ReleaseOptions {
 
 export interface PendingEvent {
   id: string;
-  state: 'held' | 'delayed' | 'due' | 'dead' | 'waiting';
+  state: 'held' | 'delayed' | 'due' | 'dead' | 'waiting' | 'scheduled';
   consumer: string;
   deliveries: number;
   idle_ms: number;

@@ -2554,6 +2554,9 @@ components:
         delay:
           description: Each event is due this long after its own time. Missing if there is none.
           type: string
+        due_at:
+          description: The path of each event's due time. Missing if there is none.
+          type: string
         max_waiting:
           description: So many events may wait for their key outside `max_pending`. Missing if it isn't set.
           type: integer
@@ -2601,6 +2604,10 @@ components:
           description: Each event is due this long after its own time; 1ms to 366d.
           type: [string, 'null']
           examples: [30m]
+        due_at:
+          description: The path of each event's due time. Fixed at creation. Not with `delay`, `ordered` or `order_key`.
+          type: [string, 'null']
+          examples: ['@.send_at']
         max_waiting:
           description: With `order_key`, so many events may wait for their key outside `max_pending`; 1 to 100,000.
           type: [integer, 'null']
@@ -2643,6 +2650,14 @@ components:
           format: int64
         oldest_pending_ms:
           description: Age of the oldest pending event; 0 if there is none, and null if that isn't known.
+          type: [integer, 'null']
+          format: int64
+        scheduled:
+          description: Pending events that wait for their time. Only with `due_at`.
+          type: integer
+          format: int64
+        next_due_in_ms:
+          description: Time until the next scheduled event is due; null if there is none. Only with `due_at`.
           type: [integer, 'null']
           format: int64
         waiting:
@@ -2829,13 +2844,13 @@ components:
             additionalProperties: false
             properties:
               id: {$ref: '#/components/schemas/EventId'}
-              state: {type: string, enum: [held, delayed, due, dead, waiting]}
+              state: {type: string, enum: [held, delayed, due, dead, waiting, scheduled]}
               consumer: {type: string, description: The one that has got the event last.}
               deliveries: {$ref: '#/components/schemas/Count'}
               given: {type: integer, format: int64, description: 'Time of that delivery, Unix milliseconds.'}
               idle_ms: {type: integer, format: int64}
               due_in_ms: {type: [integer, 'null'], format: int64, description: Null if the event doesn't become due by itself.}
-              reason: {type: string, description: 'Only for a dead letter: the consumer''s words, `rejected` or `max_deliveries`.'}
+              reason: {type: string, description: 'Only for a dead letter: the consumer''s words, `rejected`, `max_deliveries` or `due_at`.'}
               last_failure: {type: string, description: The last `reason` of a release. Missing if there was none.}
         next: {$ref: '#/components/schemas/EventIdOrNull'}
 

@@ -55,7 +55,7 @@ public final class StoredFormat {
     /** The format that brought erasures. */
     public static final int ERASURES = 10;
 
-    /** The format that brought groups with {@code delay} or {@code max_waiting}. */
+    /** The format that brought groups with {@code due_at}, {@code delay} or {@code max_waiting}. */
     public static final int WAITING_JOBS = 10;
 
     private StoredFormat() {}

@@ -17,6 +17,7 @@ import org.jspecify.annotations.Nullable;
  * @param trouble why takes give nothing new, in words; empty if nothing is wrong
  * @param oldestPendingMs age of the lowest pending event; 0 if there is none, and null if that isn't known
  * @param waiting null unless the group has {@code order_key}
+ * @param scheduled null unless the group has {@code due_at}
  */
 public record GroupInfo(
         GroupId id,
@@ -35,7 +36,20 @@ public record GroupInfo(
         List<Consumer> consumers,
         String trouble,
         @Nullable Long oldestPendingMs,
-        @Nullable Waiting waiting) {
+        @Nullable Waiting waiting,
+        @Nullable Scheduled scheduled) {
+
+    /**
+     * The pending events that wait for their time.
+     *
+     * @param nextDueInMs null if there is none
+     * @param firstOther as in {@link Waiting}. The same goes for {@code lastOther}
+     */
+    public record Scheduled(long count, @Nullable Long nextDueInMs, Position firstOther, Position lastOther) {}
+
+    public long scheduledCount() {
+        return scheduled == null ? 0 : scheduled.count;
+    }
 
     /**
      * The pending events that have never been delivered.
@@ -76,7 +90,8 @@ public record GroupInfo(
                 consumers,
                 trouble,
                 oldestPendingMs,
-                waiting);
+                waiting,
+                scheduled);
     }
 
     /** True if somebody has to act: the group has dead letters, or can't deliver. */

@@ -20,6 +20,7 @@ import org.jspecify.annotations.Nullable;
  * @param orderKey the path of the key whose events go in turn; null for none; fixed at creation
  * @param waitingMax so many events may wait for their key outside {@code pendingMax}; 0 if it isn't set
  * @param delayMs each event is due this long after its own time; 0 if it isn't set
+ * @param dueAt the path of an event's due time; null for none; fixed at creation
  */
 public record GroupSettings(
         long ackWaitMs,
@@ -30,9 +31,11 @@ public record GroupSettings(
         boolean stopsAtGap,
         @Nullable String orderKey,
         int waitingMax,
-        long delayMs) {
+        long delayMs,
+        @Nullable String dueAt) {
 
-    public static final GroupSettings DEFAULT = new GroupSettings(30_000, 10, 1_000, false, null, false, null, 0, 0);
+    public static final GroupSettings DEFAULT =
+            new GroupSettings(30_000, 10, 1_000, false, null, false, null, 0, 0, null);
 
     /** The settings with which a group behaves as in Redis. */
     public static final Map<String, @Nullable Object> OF_REDIS =
@@ -43,6 +46,10 @@ public record GroupSettings(
 
     /** @throws Problem bad request, if the settings contradict each other */
     public GroupSettings {
+        if (dueAt != null && (ordered || orderKey != null || delayMs > 0)) {
+            throw Problem.badParameter(
+                    "due_at", "due_at can't be used with delay, ordered or order_key; leave one out");
+        }
         if (ordered && orderKey != null) {
             throw Problem.badParameter(
                     KeyPath.SETTING,
@@ -50,16 +57,16 @@ public record GroupSettings(
         }
     }
 
-/** Checks what only all settings of a group can tell, and a request with some changes can't. */
-public void checkWhole() {
+    /** Checks what only all settings of a group can tell, and a request with some changes can't. */
+    public void checkWhole() {
         if (waitingMax > 0 && orderKey == null) {
             throw Problem.badParameter("max_waiting", "max_waiting needs order_key; without it, use max_pending");
         }
-}
+    }
 
     /** The oldest {@link StoredFormat} whose servers understand a journal with these settings. */
     public int storedFormat() {
-        if (waitingMax > 0 || delayMs > 0) {
+        if (waitingMax > 0 || delayMs > 0 || dueAt != null) {
             return StoredFormat.WAITING_JOBS;
         }
         return orderKey != null || (filter != null && Filter.parse(filter).usesHasText())
@@ -78,6 +85,7 @@ public void checkWhole() {
         all.put(KeyPath.SETTING, orderKey);
         all.putIfAbsent("max_waiting", null);
         all.putIfAbsent("delay", null);
+        all.put("due_at", dueAt);
         Map<String, @Nullable Object> defaults = DEFAULT.written();
         changes.forEach((key, value) -> {
             if (!all.containsKey(key)) {
@@ -101,7 +109,8 @@ public void checkWhole() {
                 isSecond(all, "on_gap", "continue", "stop"),
                 orderKey(all.get(KeyPath.SETTING)),
                 all.get("max_waiting") == null ? 0 : (int) count(all, "max_waiting", GroupLimits.KEPT_MAX, ", or null"),
-                all.get("delay") == null ? 0 : durationMs(all, "delay", GroupLimits.GROUP_DELAY_MS_MAX, ", or null"));
+                all.get("delay") == null ? 0 : durationMs(all, "delay", GroupLimits.GROUP_DELAY_MS_MAX, ", or null"),
+                dueAt(all.get("due_at")));
     }
 
     /** All settings as users write them. */
@@ -122,6 +131,9 @@ public void checkWhole() {
         }
         if (delayMs > 0) {
             written.put("delay", Units.formatDuration(delayMs));
+        }
+        if (dueAt != null) {
+            written.put("due_at", dueAt);
         }
         return written;
     }
@@ -169,6 +181,15 @@ public void checkWhole() {
             throw wrong(KeyPath.SETTING, written.toString(), "a path such as @.user.id, or null");
         }
         return written == null ? null : KeyPath.parse((String) written).text();
+    }
+
+    private static @Nullable String dueAt(@Nullable Object written) {
+        try {
+            return orderKey(written);
+        } catch (Problem noPath) {
+            throw wrong("due_at", String.valueOf(written), "a path such as @.send_at, or null")
+                    .causedBy(noPath);
+        }
     }
 
     private static Problem wrong(String key, String text, String allowed) {

@@ -11,7 +11,7 @@ import org.jspecify.annotations.Nullable;
  * @param consumer null for all
  * @param idleMsMin leaves out events that were given less long ago
  * @param limit at most {@link GroupLimits#KEPT_MAX}
- * @param withWaiting false leaves out the events in {@link State#WAITING}
+ * @param withWaiting false leaves out the events in {@link State#WAITING} and {@link State#SCHEDULED}
  */
 public record PendingQuery(
         boolean dead,

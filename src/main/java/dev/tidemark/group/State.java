@@ -12,7 +12,9 @@ public enum State {
     DUE,
     DEAD,
     /** In a group with {@code order_key}: it has never been delivered. */
-    WAITING;
+    WAITING,
+    /** In a group with {@code due_at}: it waits for its time, or then for a place in {@code max_pending}. */
+    SCHEDULED;
 
     public String text() {
         return name().toLowerCase(Locale.ROOT);

@@ -57,6 +57,7 @@ class GroupFaultsIT {
                 List.of(),
                 "",
                 0L,
+                null,
                 null);
     }
 

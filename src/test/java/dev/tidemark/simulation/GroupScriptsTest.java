@@ -97,6 +97,22 @@ class GroupScriptsTest {
         });
     }
 
+    @Test
+    void dueTimesOutliveATakeOver() throws Exception {
+        play(CLUSTER, "", s -> {
+            List<Position> now = begin(s, 1, Map.of("due_at", "@.at"));
+            long dueMs = now.get(0).ms() + 60_000;
+            List<Position> ids = s.appendAll(
+                    "s", List.of("{\"at\":" + (dueMs + 3_000) + "}", "{\"at\":" + dueMs + "}"), ProducerHeaders.NONE);
+            assertEquals(now, take(s, 9));
+            s.killAndStart();
+            assertEquals(2, s.call(backend -> backend.groups().show(GROUP)).scheduledCount());
+            s.run(35_000);
+            assertComesAt(s, ids.get(1), dueMs);
+            assertComesAt(s, ids.get(0), dueMs + 3_000);
+        });
+    }
+
     /** A take that waits gets this event alone, on time, as its first delivery. */
     private static void assertComesAt(ShardScene s, Position id, long dueMs) {
         Take take = new Take("w", 9, 1 << 20, 30_000, List.of(), Take.Mode.PLAIN, s.world.random.nextLong() | 1);

@@ -1,8 +1,10 @@
 package dev.tidemark.event.filter;
 
 import java.nio.ByteBuffer;
+import java.nio.charset.StandardCharsets;
 import java.security.MessageDigest;
 import java.security.NoSuchAlgorithmException;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Finds the key of an event in its payload. A key is a string's text without escapes, or a number, {@code true} or {@code false} as written.
@@ -40,6 +42,18 @@ public final class KeyPath {
     /** The path as it was written. */
     public String text() {
         return text;
+    }
+
+    /** The value at the path, cut to {@code bytesMax}: a string's text, or else JSON. Null if the payload has none. */
+    public @Nullable String value(String type, byte[] source, int from, int length, int bytesMax) {
+        payload.load(type, source, from, from + length);
+        Value value = payload.at(path);
+        String found = value.isAbsent()
+                ? null
+                : new String(
+                        value.bytes, value.from, Math.min(bytesMax, value.to - value.from), StandardCharsets.UTF_8);
+        payload.unload();
+        return found;
     }
 
     /** The key of a payload, which is {@code length} bytes of {@code source}. */

@@ -61,6 +61,10 @@ final class Value {
         return kind == Kind.STRING || kind == Kind.NUMBER || isBoolean();
     }
 
+    boolean isAbsent() {
+        return kind == Kind.MISSING;
+    }
+
     boolean isArray() {
         return kind == Kind.ARRAY;
     }

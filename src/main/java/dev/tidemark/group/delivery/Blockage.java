@@ -21,8 +21,11 @@ final class Blockage {
         if (group.hasSeenKey || group.keyless < KEYLESS_MIN) {
             return limit;
         }
-        return "the last " + group.keyless + " events have no key at the path of order_key, so they go one at a time;"
-                + " if the path is wrong, create another group" + (limit.isEmpty() ? "" : "; " + limit);
+        String lack = group.keys == null
+                ? "no time at the path of due_at, so they are due at once;"
+                : "no key at the path of order_key, so they go one at a time;";
+        return "the last " + group.keyless + " events have " + lack + " if the path is wrong, create another group"
+                + (limit.isEmpty() ? "" : "; " + limit);
     }
 
     private static String longQueue(Ledger ledger, Group group) {
@@ -51,14 +54,19 @@ final class Blockage {
     }
 
     private static String delays(Ledger ledger, Group group) {
+        if (!group.scheduled.isEmpty() && group.roomToSchedule() == 0) {
+            return "no new events are delivered, because the server has used three quarters of its room for "
+                    + GroupLimits.PROCESS_KEPT_MAX
+                    + " pending and dead events, so scheduled ones count for max_pending; raise max_pending, or use delay";
+        }
         int max = group.settings.pendingMax();
-        boolean isFull = group.keys == null ? group.pending.size() >= max : group.roomToPass() == 0;
+        boolean isFull = group.keys == null ? group.roomToWake() == 0 : group.roomToPass() == 0;
         if (!isFull || group.settings.ordered() || 2 * group.delayed.size() < max) {
             return "";
         }
         long seconds = Math.max(1, (group.delayed.first().atMs - ledger.ports.nowMs() + 999) / 1_000);
         return "no new events are delivered, because max_pending is full, with " + group.delayed.size()
                 + " delayed; the next is due in " + Units.formatDuration(seconds * 1_000)
-                + "; raise max_pending, or set delay if every job should wait";
+                + "; raise max_pending, or schedule jobs with due_at or delay";
     }
 }

@@ -49,7 +49,7 @@ final class Group {
     final NavigableMap<Position, Kept> dead = new TreeMap<>();
     final Map<String, Holder> consumers = new LinkedHashMap<>();
 
-    // Each pending event is in one of these three, unless its key holds it back.
+    // Each pending event is in one of these four, unless its key holds it back.
 
     /** In the order in which {@code ack_wait} ends. */
     final Set<Kept> held = new LinkedHashSet<>();
@@ -58,6 +58,10 @@ final class Group {
             new TreeSet<>(Comparator.<Kept>comparingLong(kept -> kept.atMs).thenComparing(kept -> kept.id));
     final NavigableSet<Kept> due = new TreeSet<>(Comparator.comparing(kept -> kept.id));
 
+    /** By due time. */
+    final NavigableSet<Kept> scheduled =
+            new TreeSet<>(Comparator.<Kept>comparingLong(kept -> kept.key).thenComparing(kept -> kept.id));
+
     /** Null unless the group has {@code order_key}. */
     @Nullable
     KeyQueues keys;
@@ -65,10 +69,10 @@ final class Group {
     /** Number of pending events above the position; counted only with {@link #keys}. */
     private int above;
 
-    /** Number of events without a key that were passed since the load. */
+    /** Number of events without a key or due time that were passed since the load. */
     long keyless;
 
-    /** True if an event with a key was passed since the load. */
+    /** True if an event with one was passed since the load. */
     boolean hasSeenKey;
 
     /** Heap of the failures of pending and dead events. */
@@ -103,7 +107,8 @@ final class Group {
 
     /** The change that gives an event another mark. */
     Change.Hold hold(Kept kept, Mark mark) {
-        return new Change.Hold(mark, List.of(kept.id), keys == null ? List.of() : List.of(kept.key));
+        return new Change.Hold(
+                mark, List.of(kept.id), keys == null && settings.dueAt() == null ? List.of() : List.of(kept.key));
     }
 
     /** False if the order of its key forbids that a pending event goes to a consumer now. */
@@ -126,7 +131,24 @@ final class Group {
                 : settings.pendingMax() - (above == 0 ? keys.size() : keys.sizeThrough(position));
     }
 
-    /** True if {@code max_waiting} doesn't count, so that other groups have room. */
+    /** Number of scheduled events that {@code max_pending} lets become due. */
+    int roomToWake() {
+        return Math.max(0, settings.pendingMax() - pending.size() + scheduled.size());
+    }
+
+    /** Number of events that a group with {@code due_at} may add. */
+    int roomToSchedule() {
+        return Math.min(
+                roomToKeep(),
+                isServerCrowded() ? Math.max(0, settings.pendingMax() - pending.size()) : Integer.MAX_VALUE);
+    }
+
+    /** The time at which the next scheduled event can become due; {@link Long#MAX_VALUE} for never. */
+    long nextWakeMs() {
+        return scheduled.isEmpty() || roomToWake() == 0 ? Long.MAX_VALUE : dueAtMs(scheduled.first());
+    }
+
+    /** True if all pending events count for {@code max_pending}, so that other groups have room. */
     boolean isServerCrowded() {
         return ports.kept() > GroupLimits.PROCESS_KEPT_MAX / 4 * 3;
     }
@@ -286,6 +308,7 @@ final class Group {
         return switch (kept.mark.state()) {
             case HELD -> held;
             case DELAYED -> delayed;
+            case SCHEDULED -> scheduled;
             default -> keys == null ? due : null;
         };
     }
@@ -321,6 +344,7 @@ final class Group {
         return switch (kept.mark.state()) {
             case HELD -> settings.ackWaitMs() == Units.NONE ? Long.MAX_VALUE : kept.atMs + settings.ackWaitMs();
             case DELAYED, DUE -> kept.atMs;
+            case SCHEDULED -> ports.nowMs() + kept.key - ports.clock().wallMs();
             case DEAD, WAITING -> Long.MAX_VALUE;
         };
     }

@@ -9,7 +9,7 @@ final class Kept {
 
     final Position id;
 
-    /** Counts only in a group with {@code order_key}. */
+    /** The key with {@code order_key}, and the {@link DueTime} with {@code due_at}. */
     final long key;
 
     Mark mark;
@@ -23,8 +23,9 @@ final class Kept {
         this.mark = mark;
     }
 
+    /** True if the event waits for its key or its time, and so has no consumer. */
     boolean isWaiting() {
-        return mark.state() == State.WAITING;
+        return mark.state() == State.WAITING || mark.state() == State.SCHEDULED;
     }
 
     boolean isHeldBy(String consumer) {

@@ -19,7 +19,7 @@ import java.util.Set;
  * Moves the position of a group with {@code order_key} on, until a take has enough events of free keys. Every event that is passed begins as
  * waiting, and {@link KeyQueues} makes it due in its turn. So takes deliver only due events. One event loop.
  */
-final class KeySearch {
+final class KeySearch implements Search {
     private final Group group;
     private final Verbs verbs;
     private final KeyQueues queues;
@@ -34,12 +34,8 @@ final class KeySearch {
         path = KeyPath.parse(Objects.requireNonNull(group.settings.orderKey()));
     }
 
-    /**
-     * Passes events that the feed has read. True if the take could use another page.
-     *
-     * @param gaps gets the gaps that are passed. A take that only watches passes none
-     */
-    boolean advance(Feed feed, Take take, List<Gap> gaps) {
+    @Override
+    public boolean advance(Feed feed, Take take, List<Gap> gaps) {
         Offer offer = Offer.of(group, take);
         Step step = new Step(offer, take);
         if (offer.room() == 0 || step.isFull()) {

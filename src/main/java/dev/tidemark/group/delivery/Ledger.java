@@ -121,8 +121,12 @@ final class Ledger {
     private void apply(String name, Change change) {
         if (change instanceof Change.Define define
                 && groups.containsKey(name)
-                && !Objects.equals(
-                        define.settings().orderKey(), groups.get(name).settings.orderKey())) {
+                && (!Objects.equals(
+                                define.settings().orderKey(),
+                                groups.get(name).settings.orderKey())
+                        || !Objects.equals(
+                                define.settings().dueAt(),
+                                groups.get(name).settings.dueAt()))) {
             // A key is fixed, so this is a new group, and the record of the deletion is lost.
             apply(name, new Change.Drop());
         }

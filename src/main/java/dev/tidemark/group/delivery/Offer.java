@@ -56,6 +56,9 @@ record Offer(List<Kept> due, boolean alone, int room) {
         if (group.keys != null) {
             return group.hasPendingAbove() ? 1 : Math.min(group.roomToPass(), group.roomToKeep());
         }
+        if (group.settings.dueAt() != null) {
+            return Math.min(group.roomToWake(), group.roomToSchedule());
+        }
         int later = group.settings.ordered()
                 ? group.pending.tailMap(group.position, false).size()
                 : 0;

@@ -88,7 +88,7 @@ final class StreamGroups {
     /** Number of events that a take may add besides those that it gets. */
     int waitingMax(GroupId id) {
         Group group = ledger.find(id.name());
-        return group == null ? 0 : group.settings.waitingMax();
+        return group == null ? 0 : group.settings.dueAt() == null ? group.settings.waitingMax() : GroupLimits.KEPT_MAX;
     }
 
     long calls() {
@@ -178,7 +178,7 @@ final class StreamGroups {
                     .map(info -> new Groups.Put(info, false));
         }
         GroupSettings wanted = GroupSettings.DEFAULT.with(settings);
-wanted.checkWhole();
+        wanted.checkWhole();
         return Starts.find(ledger.source, start)
                 .compose(found -> log.mark(wanted.storedFormat()).map(found))
                 .compose(found -> ledger.find(id.name()) == null
@@ -218,7 +218,8 @@ wanted.checkWhole();
         }
         checkFixed(parts.group, "filter", before.filter(), settings.filter());
         checkFixed(parts.group, KeyPath.SETTING, before.orderKey(), settings.orderKey());
-settings.checkWhole();
+        checkFixed(parts.group, "due_at", before.dueAt(), settings.dueAt());
+        settings.checkWhole();
         int format = settings.storedFormat();
         if (format > marked) {
             return log.mark(format)

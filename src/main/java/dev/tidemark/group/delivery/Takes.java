@@ -100,8 +100,8 @@ final class Takes {
     private Map<Position, Slice> fetched = Map.of();
     private final WaitingCopies copies;
 
-    /** Null unless the group has {@code order_key}. */
-    private final @Nullable KeySearch keySearch;
+    /** Null unless the group has {@code order_key} or {@code due_at}. */
+    private final @Nullable Search search;
 
     /** Counts {@link #feed}, {@link #fetched} and {@link #copies}. */
     private final Lease readAhead;
@@ -136,7 +136,9 @@ final class Takes {
         readAhead = memory.lease(MemoryUse.READ_AHEAD);
         placedMs = ledger.ports.nowMs();
         copies = new WaitingCopies(group, memory);
-        keySearch = group.keys == null ? null : new KeySearch(group, verbs, copies);
+        search = group.settings.dueAt() != null
+                ? new DueSearch(ledger, group, verbs, copies)
+                : group.keys == null ? null : new KeySearch(group, verbs, copies);
     }
 
     /** @param handed counts the events until the caller has them */
@@ -296,16 +298,16 @@ final class Takes {
         Feed ahead = feed == null ? new Feed(ledger.source, group) : feed;
         feed = ahead;
         ahead.admitDue(ledger.ports.clock().wallMs());
-        boolean seeksKeys = keySearch != null && keySearch.advance(ahead, take, untold);
+        boolean seeks = search != null && search.advance(ahead, take, untold);
         Offer offer = Offer.of(group, take);
         if (take.max() > 0 && needsFetch(next, offer, away)) {
             next.hasFetched = true;
             return away == null ? read(take, page -> fetch(offer, take, page)) : nothing(next, away);
         }
         int room = Math.min(offer.room(), Math.max(1, take.max()) - offer.due().size());
-        boolean feedHasNews = keySearch == null ? ahead.hasNews() : take.max() == 0 && ahead.gapAhead() != null;
+        boolean feedHasNews = search == null ? ahead.hasNews() : take.max() == 0 && ahead.gapAhead() != null;
         boolean hasNews = !offer.due().isEmpty() || !untold.isEmpty() || (room > 0 && feedHasNews);
-        if (room > 0 && (keySearch == null || seeksKeys) && away == null && needsPage(next, ahead, room, hasNews)) {
+        if (room > 0 && (search == null || seeks) && away == null && needsPage(next, ahead, room, hasNews)) {
             place(next, ahead, PLACE_MS);
             long asked = ask;
             return read(take, page -> ahead.read(asked));
@@ -321,7 +323,7 @@ final class Takes {
         Handout handout = handout(next);
         if (take.max() > 0) {
             if (handout.giveDue(offer, id -> fetched.containsKey(id) ? fetched.get(id) : copies.remove(id))) {
-                handout.giveNew(ahead, keySearch == null ? room : 0);
+                handout.giveNew(ahead, search == null ? room : 0);
             }
             handout.tell(untold);
             untold.clear();
@@ -333,7 +335,7 @@ final class Takes {
 
     /** The first due event must be at hand. With keys, events without a copy may lie anywhere among the others, and get one try. */
     private boolean needsFetch(Waiting next, Offer offer, @Nullable Throwable away) {
-        int needed = keySearch == null || next.hasFetched || away != null ? 1 : Integer.MAX_VALUE;
+        int needed = search == null || next.hasFetched || away != null ? 1 : Integer.MAX_VALUE;
         for (int i = 0; i < Math.min(needed, offer.due().size()); i++) {
             Position id = offer.due().get(i).id;
             if (!fetched.containsKey(id) && copies.find(id) == null) {
@@ -351,7 +353,7 @@ final class Takes {
         }
         long pages = reads - next.reads;
         boolean filters = group.settings.filter() != null;
-        if (hasNews ? (filters || keySearch != null) && pages >= SEARCH_PAGES : filters && next.overdue && pages > 0) {
+        if (hasNews ? (filters || search != null) && pages >= SEARCH_PAGES : filters && next.overdue && pages > 0) {
             return false;
         }
         return ahead.endAsk < (hasNews || !next.waits() ? next.ask : ask);
@@ -490,7 +492,9 @@ final class Takes {
     /** One timer serves due events, retries and the rest. None runs for a group that nobody uses. */
     private void setAlarm() {
         long nowMs = ledger.ports.nowMs();
-        long atMs = waiting.isEmpty() ? usedMs + REST_MS : Math.min(group.nextDueMs(), nextLookMs(nowMs));
+        long atMs = waiting.isEmpty()
+                ? usedMs + REST_MS
+                : Math.min(Math.min(group.nextDueMs(), group.nextWakeMs()), nextLookMs(nowMs));
         if (!waiting.isEmpty() && feed != null && feed.hasEarly()) {
             atMs = Math.min(atMs, nowMs + feed.dueMs() - ledger.ports.clock().wallMs());
         }

@@ -61,17 +61,17 @@ final class Verbs {
         count(1, 0, 0, 0);
     }
 
-    /** @throws Problem conflict if the group has keys, whose order this option would break */
+    /** @throws Problem conflict if the group has keys, whose order this option would break, or due times */
     void refuseWithKeys(String option) {
         if (group.keys != null) {
             throw new Problem(
                     Problem.Kind.CONFLICT,
                     option + " would break the order of " + ledger.id(group) + ", which has order_key; leave it out");
         }
-        if (group.settings.delayMs() > 0) {
+        if (group.settings.delayMs() > 0 || group.settings.dueAt() != null) {
             throw new Problem(
                     Problem.Kind.CONFLICT,
-                    option + " isn't allowed in " + ledger.id(group) + ", which has a delay; leave it out");
+                    option + " isn't allowed in " + ledger.id(group) + ", whose events are due later; leave it out");
         }
     }
 
@@ -247,6 +247,25 @@ final class Verbs {
 
     /** Ends the delays and the waits for acknowledgements whose time is over. */
     void expire() {
+        endWaits();
+        wake();
+    }
+
+    /** Makes scheduled events due, earliest first, as far as {@code max_pending} allows. Those with a wrong time die. */
+    void wake() {
+        while (!group.scheduled.isEmpty()) {
+            Kept first = group.scheduled.first();
+            if (first.key < 0) {
+                mark(first, first.mark.failed(DueTime.fault(first.key)).dead("due_at"));
+            } else if (first.key <= ledger.ports.clock().wallMs() && group.roomToWake() > 0) {
+                mark(first, first.mark.due());
+            } else {
+                return;
+            }
+        }
+    }
+
+    private void endWaits() {
         long nowMs = ledger.ports.nowMs();
         if (group.nextDueMs() > nowMs) {
             return;

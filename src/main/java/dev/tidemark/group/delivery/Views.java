@@ -15,7 +15,9 @@ import java.util.List;
 import java.util.Map;
 import java.util.NavigableMap;
 import java.util.Objects;
+import java.util.Set;
 import java.util.TreeMap;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** Tells the state of one group. One event loop. */
@@ -85,13 +87,46 @@ final class Views {
                 withConsumers ? consumers() : List.of(),
                 trouble(next),
                 oldestPendingMs(),
-                waiting(withConsumers));
+                waiting(withConsumers),
+                scheduled(withConsumers));
+    }
+
+    private GroupInfo.@Nullable Scheduled scheduled(boolean withOthers) {
+        if (group.settings.dueAt() == null) {
+            return null;
+        }
+        NavigableMap<Position, Kept> pending = withOthers ? group.pending : new TreeMap<>();
+        return new GroupInfo.Scheduled(
+                group.scheduled.size(),
+                group.scheduled.isEmpty()
+                        ? null
+                        : Math.max(
+                                0,
+                                group.scheduled.first().key
+                                        - ledger.ports.clock().wallMs()),
+                firstDelivered(pending),
+                firstDelivered(pending.descendingMap()));
+    }
+
+    /** The time since the earliest due time. A retried dead letter may have none. */
+    private long overdueMs() {
+        long wallMs = ledger.ports.clock().wallMs();
+        return Stream.concat(
+                        Stream.of(group.held, group.delayed, group.due).flatMap(Set::stream),
+                        group.scheduled.stream().limit(1))
+                .mapToLong(kept -> kept.key < 0 ? kept.mark.givenMs() : kept.key)
+                .filter(ms -> ms > 0)
+                .map(ms -> wallMs - ms)
+                .reduce(0, Math::max);
     }
 
     /** If the id isn't a time, the last delivery stands in for it. */
     private @Nullable Long oldestPendingMs() {
         if (group.pending.isEmpty()) {
             return 0L;
+        }
+        if (group.settings.dueAt() != null) {
+            return overdueMs();
         }
         Kept first = group.pending.firstEntry().getValue();
         long sinceMs = first.id.hasTime() ? first.id.ms() + group.settings.delayMs() : first.mark.givenMs();
@@ -174,7 +209,9 @@ final class Views {
                 mark.consumer(),
                 mark.deliveries(),
                 mark.givenMs(),
-                kept.isWaiting() ? 0 : Math.max(0, wallMs - mark.givenMs()),
+                kept.isWaiting() || (group.settings.dueAt() != null && mark.givenMs() == 0)
+                        ? 0
+                        : Math.max(0, wallMs - mark.givenMs()),
                 dueAtMs == Long.MAX_VALUE ? -1 : Math.max(0, dueAtMs - ledger.ports.nowMs()),
                 mark.reason(),
                 mark.failure());

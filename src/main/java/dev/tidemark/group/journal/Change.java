@@ -31,7 +31,7 @@ public sealed interface Change {
     /**
      * Makes events pending or dead, whatever they were before.
      *
-     * @param keys one for each id in a group with {@code order_key}, else none. Every hold repeats them, because earlier records may be lost
+     * @param keys one for each id in a group with {@code order_key}, due times with {@code due_at}, else none. Every hold repeats them, because earlier records may be lost
      */
     record Hold(Mark mark, List<Position> ids, List<Long> keys) implements Change {
         public Hold {

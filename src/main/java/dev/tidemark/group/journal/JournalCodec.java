@@ -36,7 +36,7 @@ import org.jspecify.annotations.Nullable;
  *  position   ms-seq, as in Redis
  *  ids        runs with spaces between them: "1718000000123-4+2" stands for -4, -5 and -6
  *  failure    left out if it is empty and there are no keys. Servers of format 6 pass over it
- *  keys       only with order_key (format 7): Base64 of 8 bytes for each id
+ *  keys       only with order_key (format 7): Base64 of 8 bytes for each id. With due_at (format 10), these are due times
  * </pre>
  */
 public final class JournalCodec {

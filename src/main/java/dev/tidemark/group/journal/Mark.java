@@ -25,6 +25,8 @@ public record Mark(
 
     public static final Mark WAITING = new Mark(Release.NOBODY, State.WAITING, 0, 0, 0, 0, "", "");
 
+    public static final Mark SCHEDULED = new Mark(Release.NOBODY, State.SCHEDULED, 0, 0, 0, 0, "", "");
+
     public static Mark held(String consumer, long deliveries, long givenMs, long ticket) {
         return new Mark(consumer, State.HELD, deliveries, givenMs, 0, ticket, "", "");
     }

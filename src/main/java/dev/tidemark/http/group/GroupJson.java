@@ -64,6 +64,10 @@ public final class GroupJson {
         if (group.waiting() != null) {
             json.ascii(",\"waiting\":").number(group.waitingCount());
         }
+        GroupInfo.Scheduled scheduled = group.scheduled();
+        if (scheduled != null) {
+            json.ascii(",\"scheduled\":" + scheduled.count() + ",\"next_due_in_ms\":" + scheduled.nextDueInMs());
+        }
         return group.trouble().isEmpty() ? json : json.ascii(",\"trouble\":").string(group.trouble());
     }
 

@@ -84,7 +84,7 @@ final class GroupViews {
     }
 
     private static long delivered(GroupInfo group) {
-        return group.pending() - group.waitingCount();
+        return group.pending() - group.waitingCount() - group.scheduledCount();
     }
 
     private static Future<Void> summary(Answer answer, GroupInfo group) {
@@ -95,9 +95,12 @@ final class GroupViews {
             answer.out.noArray();
             return Future.succeededFuture();
         }
+        GroupInfo.Scheduled scheduled = group.scheduled();
+        var first = scheduled == null ? group.firstPending() : scheduled.firstOther();
+        var last = scheduled == null ? group.lastPending() : scheduled.lastOther();
         GroupInfo.Waiting waiting = group.waiting();
-        answer.out.id(waiting == null ? group.firstPending() : waiting.firstOther());
-        answer.out.id(waiting == null ? group.lastPending() : waiting.lastOther());
+        answer.out.id(waiting == null ? first : waiting.firstOther());
+        answer.out.id(waiting == null ? last : waiting.lastOther());
         return new LongReply(answer)
                 .array(
                         group.consumers().stream()

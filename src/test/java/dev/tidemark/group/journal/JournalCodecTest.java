@@ -55,7 +55,8 @@ class JournalCodecTest {
                 random.nextBoolean(),
                 order == 1 ? "@['a b'][0]" : null,
                 order == 1 ? random.nextInt(3) * 50_000 : 0,
-                random.nextInt(3) * 90_001L);
+                random.nextInt(3) * 90_001L,
+                null);
     }
 
     private static Change hold(Random random) {

@@ -1,0 +1,98 @@
+package dev.tidemark.group.delivery;
+
+import dev.tidemark.event.chunk.Chunk;
+import dev.tidemark.event.chunk.Slice;
+import dev.tidemark.event.filter.KeyPath;
+import dev.tidemark.event.id.Gap;
+import dev.tidemark.event.id.Position;
+import dev.tidemark.group.Take;
+import dev.tidemark.group.journal.Change;
+import dev.tidemark.group.journal.Mark;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Objects;
+
+/**
+ * The search of a group with {@code due_at}. Every event begins as scheduled, so a pass is one hold, which stays in the record of its position.
+ * {@link Verbs#wake} then makes events due or dead. One event loop.
+ */
+final class DueSearch implements Search {
+    private final Ledger ledger;
+    private final Group group;
+    private final Verbs verbs;
+    private final WaitingCopies copies;
+    private final KeyPath path;
+
+    DueSearch(Ledger ledger, Group group, Verbs verbs, WaitingCopies copies) {
+        this.ledger = ledger;
+        this.group = group;
+        this.verbs = verbs;
+        this.copies = copies;
+        path = KeyPath.parse(Objects.requireNonNull(group.settings.dueAt()));
+    }
+
+    @Override
+    public boolean advance(Feed feed, Take take, List<Gap> gaps) {
+        verbs.wake();
+        Step step = new Step(Offer.of(group, take), take);
+        if (step.wantsMore() && feed.hasNews()) {
+            Feed.Passed passed = feed.takeWhile(step, group.settings.stopsAtGap() || take.max() == 0);
+            verbs.pass(passed, new Change.Hold(Mark.SCHEDULED, step.ids, step.times), false);
+            verbs.wake();
+            gaps.addAll(passed.gaps);
+        }
+        return step.wantsMore() && !feed.hasNews();
+    }
+
+    /** The events that one call passes. */
+    private final class Step implements Feed.Gate {
+        final List<Position> ids = new ArrayList<>();
+        final List<Long> times = new ArrayList<>();
+        private final long wallMs = ledger.ports.clock().wallMs();
+        private int room = group.roomToSchedule();
+        private int dueWanted;
+        private long bytesWanted;
+
+        Step(Offer offer, Take take) {
+            dueWanted =
+                    Math.min(offer.room(), Math.max(1, take.max()) - offer.due().size());
+            bytesWanted = Math.max(1, take.bytesMax())
+                    - offer.due().stream()
+                            .map(kept -> copies.find(kept.id))
+                            .filter(Objects::nonNull)
+                            .mapToLong(Slice::jsonBytes)
+                            .sum();
+        }
+
+        boolean wantsMore() {
+            return room > 0 && dueWanted > 0 && bytesWanted > 0;
+        }
+
+        @Override
+        public boolean admits(Chunk chunk, int index) {
+            if (!wantsMore()) {
+                return false;
+            }
+            Position id = chunk.position(index);
+            String value = path.value(
+                    chunk.type(index),
+                    chunk.slab(),
+                    chunk.payloadStart(index),
+                    chunk.payloadLength(index),
+                    DueTime.BYTES_MAX);
+            group.keyless += value == null ? 1 : 0;
+            group.hasSeenKey |= value != null;
+            long dueMs = DueTime.of(value);
+            if (dueMs >= 0 && dueMs <= wallMs) {
+                dueMs = Math.max(dueMs, id.hasTime() ? Math.min(id.ms(), wallMs) : wallMs);
+                dueWanted--;
+                bytesWanted -= chunk.jsonLength(index);
+                copies.add(id, new Slice(chunk, index, index + 1));
+            }
+            room -= group.keeps(id) ? 0 : 1;
+            ids.add(id);
+            times.add(dueMs);
+            return true;
+        }
+    }
+}

@@ -1,0 +1,56 @@
+package dev.tidemark.group.delivery;
+
+import dev.tidemark.event.id.Problem;
+import dev.tidemark.event.time.TimeText;
+import java.time.Instant;
+import java.time.ZoneOffset;
+import java.util.regex.Pattern;
+import org.jspecify.annotations.Nullable;
+
+/** Reads the value at {@code due_at} as Unix milliseconds. A negative result stands for a fault; journals store it too. */
+final class DueTime {
+    /** A value of this size is no time. */
+    static final int BYTES_MAX = 128;
+
+    private static final long NO_TIME = -1;
+    private static final long NO_ZONE = -2;
+    private static final long TOO_LATE = -3;
+    private static final long END_MS = Instant.parse("2090-01-01T00:00:00Z").toEpochMilli();
+    private static final Pattern NOW = Pattern.compile("null|0(\\.0+)?");
+    private static final Pattern SMALL_NUMBER = Pattern.compile("-\\d+|\\d{1,9}");
+
+    private DueTime() {}
+
+    static long of(@Nullable String value) {
+        if (value == null || NOW.matcher(value).matches()) {
+            return 0;
+        }
+        if (value.length() >= BYTES_MAX || SMALL_NUMBER.matcher(value.strip()).matches()) {
+            return NO_TIME;
+        }
+        try {
+            long ms = TimeText.parse(value);
+            return ms >= END_MS ? TOO_LATE : Math.max(0, ms);
+        } catch (Problem wrong) {
+            return lacksOnlyAZone(value) ? NO_ZONE : NO_TIME;
+        }
+    }
+
+    private static boolean lacksOnlyAZone(String value) {
+        try {
+            return TimeText.parse(value, ZoneOffset.UTC, Long.MIN_VALUE) < END_MS;
+        } catch (Problem wrong) {
+            return false;
+        }
+    }
+
+    /** The fault in words. They quote nothing, because a dead letter outlives an erased payload. */
+    static String fault(long code) {
+        if (code == NO_ZONE) {
+            return "the due time has no zone; write it as 2030-01-31T12:00:00Z, or with an offset such as +01:00";
+        }
+        return code == TOO_LATE
+                ? "the due time must be before 2090"
+                : "the due time is neither a time with a zone, nor Unix seconds or milliseconds";
+    }
+}

@@ -1,0 +1,15 @@
+package dev.tidemark.group.delivery;
+
+import dev.tidemark.event.id.Gap;
+import dev.tidemark.group.Take;
+import java.util.List;
+
+/** Moves a group's position past events that must wait, until a take has enough due ones. */
+interface Search {
+    /**
+     * Passes events that the feed has read. True if the take could use another page.
+     *
+     * @param gaps gets the gaps that are passed. A take that only watches passes none
+     */
+    boolean advance(Feed feed, Take take, List<Gap> gaps);
+}
