@@ -82,6 +82,22 @@ class OrderKeyIT {
     }
 
     @Test
+    void redisClientsDoNotSeeScheduledEvents() throws IOException {
+        KeyCrew.Address at = addresses.get(start("data"));
+        at.api().append("flights", List.of("3700000000", "0", "3700000001"));
+        expect(201, at.group().put("{'due_at':'@'}"));
+        try (RespSocket redis = new RespSocket(at.respPort())) {
+            List<String> given = RespSocket.ids(redis.line("XREADGROUP GROUP g a STREAMS flights >"));
+            assertEquals(1, given.size());
+            assertTrue(redis.line("XPENDING flights g").startsWith("*4\r\n:1\r\n"));
+            assertEquals(given, RespSocket.ids(redis.line("XPENDING flights g - + 9")));
+            assertEquals(given, RespSocket.ids(redis.line("XAUTOCLAIM flights g b 0 0")));
+        }
+        assertEquals("scheduled", at.group().pending("").get(0).getString("state"));
+        assertEquals(2, at.group().show().getInteger("scheduled"));
+    }
+
+    @Test
     void flightsStayInOrderWhileTheServerIsKilled() throws Exception {
         ServerProcess first = start("data");
         run(first, () -> {

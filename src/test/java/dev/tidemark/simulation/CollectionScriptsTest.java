@@ -274,6 +274,23 @@ class CollectionScriptsTest {
 
     // ---- notices
 
+    @Test
+    void aGroupSchedulesCopiesByTheirData() throws Exception {
+        play(SERVER, "", s -> {
+            s.appendAll("o/1", List.of("{\"send_at\":3700000000}", "{\"send_at\":0}"), ProducerHeaders.NONE);
+            collect(s);
+            s.run(5_000);
+            GroupId group = new GroupId(ALL, "g");
+            s.call(backend -> backend.groups()
+                    .put(group, Start.EARLIEST, Map.of("due_at", "@.data.send_at"), Groups.Existing.KEEP));
+            Take take = new Take("c", 9, 1 << 20, 0, List.of(), Take.Mode.PLAIN, 1);
+            assertEquals(
+                    List.of(1),
+                    s.call(backend -> backend.groups().take(group, take)).deliveries());
+            assertEquals(1, s.call(backend -> backend.groups().show(group)).scheduledCount());
+        });
+    }
+
     private static void collectALoss(ShardScene s) throws IOException {
         s.archive("o/1", "a");
         s.append("o/1", "lost");
