@@ -96,7 +96,8 @@ final class FoldVerticle extends VerticleBase {
             fold.whenQuiet(ended::complete);
             ends.add(ended.future());
         }
-        return Future.join(ends);
+        // The end of a pause may still be queued, and must not find the pool closed.
+        return Future.join(ends).compose(quiet -> onFold(Promise::complete));
     }
 
     Future<Position> fold(LiveStream stream) {

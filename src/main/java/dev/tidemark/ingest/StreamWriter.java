@@ -206,7 +206,8 @@ final class StreamWriter {
     /** Creates the stream, unless the request is only meant for one that has events. */
     private Future<LiveStream> create(Request request) {
         ExpectedEnd end = request.expectedEnd();
-        return end == null || end.isStart()
+        // A cursor names a generation, which no new stream has.
+        return end == null || (end.isStart() && end.generation() == null)
                 ? streams.findOrCreate(request.stream(), request.lifetimes())
                 : Future.failedFuture(new Problem(
                         Problem.Kind.PRECONDITION_FAILED,

@@ -38,6 +38,20 @@ class StreamStateIT {
     }
 
     @Test
+    void theCursorOfAnEmptyStreamDoesNotCreateItAgain() {
+        assertTrue(tidemark.create("emptied", Map.of()));
+        Expect start = Expect.last(tidemark.tail("emptied", 1).cursor());
+        tidemark.delete("emptied");
+        assertEquals(
+                412,
+                assertThrows(
+                                TidemarkException.class,
+                                () -> tidemark.producer("emptied").append(ONE, start))
+                        .status());
+        assertEquals(List.of(), names("emptied"));
+    }
+
+    @Test
     void aConditionalAppendIsStoredOnlyAtTheExpectedEnd() {
         Producer producer = tidemark.producer("account");
         Appended first = producer.append(ONE, Expect.empty());

@@ -47,7 +47,9 @@ class StreamsIT {
         var created = put("/v1/streams/s", "{\"live_max_events\":1000,\"live_max_age\":\"2h\",\"roll\":null}");
         assertEquals(201, created.status());
         JsonObject json = EdgeFixture.json(created);
-        assertEquals(List.of("stream", "generation", "created", "settings", "seam"), List.copyOf(json.fieldNames()));
+        assertEquals(
+                List.of("stream", "generation", "created", "settings", "seam", "erased_through", "erasing"),
+                List.copyOf(json.fieldNames()));
         assertEquals("1h", json.getJsonObject("settings").getString("live_max_age"));
         assertEquals(1000, edge.ingest.lastSettings.get("live_max_events"));
         assertTrue(edge.ingest.lastSettings.containsKey("roll"));

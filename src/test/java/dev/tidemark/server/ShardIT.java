@@ -196,6 +196,7 @@ class ShardIT {
         await(host.shards.start(1, 1, false));
         Api other = new Api("http://127.0.0.1:"
                 + await(ShardWarmUp.listen(host.node, host.shards.server(1))).port());
+        assertEquals(201, host.api.put("cached", "{\"tail_capacity\":10000}").status());
         String event = '"' + "x".repeat(10_000) + '"';
         ConditionFactory retried = Waiting.await().pollDelay(Duration.ZERO);
         for (int i = 0; i < 32; i++) {

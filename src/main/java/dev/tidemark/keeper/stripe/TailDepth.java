@@ -36,8 +36,14 @@ final class TailDepth {
 
     int events() {
         int capacity = context.stream.settings().tailCapacity();
-        int least = context.stream.hasFollowers() ? FOLLOWED : SHORT;
+        int least = Math.max(forTrims(context), context.stream.hasFollowers() ? FOLLOWED : SHORT);
         return followsReaders(context) ? Math.min(capacity, Math.max(least, read())) : capacity;
+    }
+
+    /** A short live log is trimmed to the event, which needs the ids of its newest events. */
+    static int forTrims(StripeContext context) {
+        long kept = context.stream.settings().liveMaxEvents();
+        return kept <= context.stream.settings().tailCapacity() ? (int) kept : 0;
     }
 
     private int read() {
