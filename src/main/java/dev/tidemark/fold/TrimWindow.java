@@ -158,7 +158,14 @@ final class TrimWindow {
     private Future<Boolean> learnOldest(StreamFold fold, TrimBounds.Bounds wanted) {
         long gone = fold.stream.snapshot().lastOrdinal() - wanted.keepEvents();
         long oldest = fold.spans.oldestOrdinal();
-        boolean unknown = oldest == 0 || oldest > fold.liveFloorOrdinal + Math.max(PAGE, wanted.slackEvents());
+        // A short live log is trimmed to the event, also if memory no longer has that event.
+        boolean isSought = fold.stream.stripes() == 1
+                && wanted.keepEvents() <= fold.stream.settings().tailCapacity()
+                && gone > 0
+                && fold.stream.snapshot().positionOf(gone + 1) == null;
+        boolean unknown = oldest == 0
+                || (isSought && oldest > gone)
+                || oldest > fold.liveFloorOrdinal + Math.max(PAGE, wanted.slackEvents());
         if (!unknown || gone <= fold.liveFloorOrdinal || fold.liveFloorOrdinal >= fold.archivedOrdinal) {
             return Future.succeededFuture(false);
         }
@@ -170,6 +177,11 @@ final class TrimWindow {
                     Position highest = watermark;
                     for (LiveLogPage page : pages) {
                         highest = page.full() ? Position.min(highest, page.last()) : highest;
+                    }
+                    for (Event event : pages.get(0).events()) {
+                        if (isSought && event.ordinal() == gone) {
+                            highest = event.entry();
+                        }
                     }
                     Span seen = Span.of(pages, Position.ZERO, highest.next());
                     if (seen.count > 0) {

@@ -505,7 +505,7 @@ class ConsoleIT {
         Map<String, String> environment =
                 Map.of("TIDEMARK_AUTH_TOKENS_FILE", dir.resolve("tokens.yaml").toString());
         try (ServerProcess server = ServerProcess.start(dir.resolve("data"), environment)) {
-            Api api = SERVER.api();
+            Api api = server.api();
             HttpRequest.Builder event = api.request("/v1/streams/guarded/events")
                     .header("Authorization", "Bearer " + admin)
                     .header("Content-Type", "application/json")

@@ -134,6 +134,16 @@ class RetentionIT {
         assertAllNumbers("earlier", 5_000);
     }
 
+    @Test
+    void aBoundThatIsSetLaterIsMetToTheEvent() {
+        create("later", "{}");
+        append("later", numbered(0, 5_000));
+        assertEquals(200, api().fold("later").status());
+        assertEquals(200, api().put("later", "{\"live_max_events\":1234}").status());
+        eventually(() -> live("later") == 1_234);
+        assertAllNumbers("later", 5_000);
+    }
+
     private static void assertAllNumbers(String stream, int count) {
         assertEquals(numbered(0, count), api().payloads(Api.stream(stream) + "/events"));
     }

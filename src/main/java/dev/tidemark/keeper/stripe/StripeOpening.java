@@ -393,7 +393,7 @@ public final class StripeOpening {
                             || newestBytes >= NEWEST_BYTES
                             || (TailDepth.followsReaders(context)
                                     && !page.last().isAfter(archived.watermark())
-                                    && newest.size() > TailDepth.forTrims(context));
+                                    && !newest.isEmpty());
                     return page.full() && !enough ? loadNewest(page.last()) : Future.succeededFuture(!page.full());
                 });
     }

@@ -36,12 +36,12 @@ final class TailDepth {
 
     int events() {
         int capacity = context.stream.settings().tailCapacity();
-        int least = Math.max(forTrims(context), context.stream.hasFollowers() ? FOLLOWED : SHORT);
+        int least = Math.max(forTrims(), context.stream.hasFollowers() ? FOLLOWED : SHORT);
         return followsReaders(context) ? Math.min(capacity, Math.max(least, read())) : capacity;
     }
 
-    /** A short live log is trimmed to the event, which needs the ids of its newest events. */
-    static int forTrims(StripeContext context) {
+    /** A short live log is trimmed to the event, and the ids in memory spare each trim a read. */
+    private int forTrims() {
         long kept = context.stream.settings().liveMaxEvents();
         return kept <= context.stream.settings().tailCapacity() ? (int) kept : 0;
     }
