@@ -206,6 +206,7 @@ fold_max_lag: 10s
 # The bytes of a deleted stream leave the shared queue, the append-only file of the server's own Redis (after an hour at the latest),
 # and the directories that a node had for earlier shards, within so long.
 # Such a directory may have the only copy of events that Redis lost, and stays for half of this time. 4s to 365d.
+# Erased events leave all files and the tier within the same time.
 erase_within: 2d
 # Send buffer of a subscriber. A subscriber that fills it continues from the history, at its own pace. 64KiB to 256MiB.
 subscriber_buffer: 1MiB
@@ -258,10 +259,11 @@ cluster:
 streams:
   # The first append creates the stream. false: only `streams create` and PUT do.
   auto_create: true
-  # Lifetimes of new streams; the first rule whose prefix matches counts. After finish_after_idle without an append, the server
+  # Lifetimes and retention of new streams; the first rule whose prefix matches counts. After finish_after_idle without an append, the server
   # finishes the stream. After expire_after, it deletes the stream with its archive. Streams that exist keep what they have.
   rules:
     # - { prefix: "runs/", finish_after_idle: 5m, expire_after: 24h }
+    # - { prefix: "devices/", event_max_age: 30d }
   # Settings of all streams, new and existing, that don't have their own.
   defaults:
     # Limits of the live log in Redis. Events beyond them are trimmed once they are archived. none: no limit.

@@ -31,7 +31,11 @@ interface Site extends AutoCloseable {
 
         /** @param olderJar that of the first three nodes of five; null for three present ones */
         Cluster(Path folder, String olderJar) throws IOException {
-            cluster = LocalCluster.of(folder, LocalCluster.SHARDS);
+            this(LocalCluster.of(folder, LocalCluster.SHARDS), olderJar);
+        }
+
+        Cluster(LocalCluster cluster, String olderJar) {
+            this.cluster = cluster;
             cluster.start(olderJar);
             for (int i = 0; olderJar != null && i < 2; i++) {
                 cluster.addNode();

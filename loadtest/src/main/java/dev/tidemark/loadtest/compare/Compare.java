@@ -86,6 +86,8 @@ public final class Compare {
             case "clients" -> finish("## Calls through the clients\n\n" + head + "\n" + ClientsRun.run(options));
             case "keys" -> finish("## Order by key\n\n" + head + "\n" + new KeyRates(options).run());
             case "many" -> finish(new ManyRun(options).run("## Very many streams\n\n" + head));
+            case "collections" -> finish("## Collections\n\n" + head + "\n" + new CollectionRun(options).run());
+            case "sweep" -> finish("## Erasing in a large file\n\n" + head + "\n" + new SweepRun(options).run());
             case "fleet" -> fleet(head);
             case "quiet" -> {
                 for (String row : options.rows()) {

@@ -188,6 +188,8 @@ record CompareOptions(
                                      open: the first append to half of --streams after a restart
                                      memory, small, overload: batches to --streams for --jit 10 and --sustained 30 seconds
                                      fleet: the rate of --fleet with 20 times --streams, from java -jar
+              --collections          appends to --streams 1000 sources, a read of 5 times as many, and 50 times as many idle ones
+              --sweep                folds while an erased event leaves a file of --events 10000000
               --protocol             the Durable Streams protocol beside its server for Node: appends, catch-up reads, SSE; --seconds is 2
               --many                 young streams: new ones a second beside folders, NATS and Durable Streams, the costs of --streams 1000000
                                      idle ones; --seconds is 2, --payloads flights

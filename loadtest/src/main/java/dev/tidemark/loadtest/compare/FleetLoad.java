@@ -38,7 +38,14 @@ final class FleetLoad {
      * @param events acknowledged ones
      * @param cpuSeconds of the server and its Redis, without the JIT compilers
      */
-    record Period(double seconds, long events, long refusals, double cpuSeconds, double lagSecondsMax, double p99Ms) {
+    record Period(
+            double seconds,
+            long events,
+            long refusals,
+            double cpuSeconds,
+            double lagSecondsMax,
+            double p50Ms,
+            double p99Ms) {
         double perSecond() {
             return events / seconds;
         }
@@ -111,6 +118,7 @@ final class FleetLoad {
                 refusals.getAndSet(0),
                 server.cpuSeconds() - cpuBefore,
                 lag,
+                latencies.getValueAtPercentile(50) / 1e6,
                 latencies.getValueAtPercentile(99) / 1e6);
     }
 

@@ -28,6 +28,8 @@ record ResultsFile(Path file) {
             "clients",
             "fleet",
             "quiet",
+            "collections",
+            "sweep",
             "protocol",
             "many",
             "passing",
