@@ -206,7 +206,7 @@ fold_max_lag: 10s
 # The bytes of a deleted stream leave the shared queue, the append-only file of the server's own Redis (after an hour at the latest),
 # and the directories that a node had for earlier shards, within so long.
 # Such a directory may have the only copy of events that Redis lost, and stays for half of this time. 4s to 365d.
-# Erased events leave all files and the tier within the same time.
+# Erased events leave all files and the tier within erase_within too.
 erase_within: 2d
 # Send buffer of a subscriber. A subscriber that fills it continues from the history, at its own pace. 64KiB to 256MiB.
 subscriber_buffer: 1MiB

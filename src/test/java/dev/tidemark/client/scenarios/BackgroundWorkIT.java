@@ -157,7 +157,7 @@ class BackgroundWorkIT {
                         }
                     });
             List<String> ids = List.copyOf(expected.keySet());
-            // Erasures go on through the kill, so that it meets sweeps at each step.
+            // Erasures go on through the kill, so that it can meet a sweep.
             Runnable erasing = () -> {
                 for (int i = 0; i < 12; i++) {
                     String id = ids.get(random.nextInt(100, ids.size()));

@@ -75,7 +75,7 @@ final class CollectionRun {
     }
 
     private void appends(Tidemark with, Tidemark without) throws IOException, InterruptedException {
-        collect(with, "all", StreamRequests.name(0).substring(0, 1));
+        collect(with, "all", StreamRequests.PREFIX);
         for (Tidemark server : List.of(with, without)) {
             new StreamTurns(options).make(server, options.streams());
             var unused = rate(server, options.jitSeconds(), false);
@@ -180,7 +180,7 @@ final class CollectionRun {
             server = server.restartAfterKill(start);
             double ready = server.secondsToReady();
             double heap = server.heapBytes() / 1048576.0;
-            collect(server, "all", StreamRequests.name(0).substring(0, 1));
+            collect(server, "all", StreamRequests.PREFIX);
             table.row("backfill of " + shown(sources) + " idle sources, s", shown(untilComplete(server)), "", "", "");
             server = server.restartAfterKill(start);
             row("their reads are complete after a kill, s", server.secondsToReady() + untilComplete(server), ready);
