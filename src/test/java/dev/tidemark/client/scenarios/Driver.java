@@ -7,6 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import dev.tidemark.support.LineProgram;
 import dev.tidemark.support.Waiting;
 import dev.tidemark.support.build.Program;
+import dev.tidemark.support.build.Python;
 import io.vertx.core.json.JsonObject;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -19,7 +20,6 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
-import java.util.stream.Stream;
 import org.junit.jupiter.api.Assumptions;
 import org.opentest4j.TestAbortedException;
 
@@ -104,17 +104,9 @@ final class Driver implements AutoCloseable {
     }
 
     private static List<String> python(String kind) {
-        String python = Stream.of(Program.PYTHON.path(), "/usr/bin/python3")
-                .filter(Driver::runsTheClient)
-                .findFirst()
-                .orElseThrow(() -> Program.PYTHON.missing("is older than 3.10, or lacks httpx (python3-httpx)"));
+        String python = Python.forTheClient();
         return List.of(
                 "env", "PYTHONPATH=src/main/python", python, "-B", "src/test/python/client/scenario_driver.py", kind);
-    }
-
-    private static boolean runsTheClient(String python) {
-        ProcessBuilder probe = new ProcessBuilder("env", python, "-c", "import httpx; from contextlib import aclosing");
-        return assertDoesNotThrow(() -> probe.start().waitFor()) == 0;
     }
 
     /** Begins a command. The fields are names and values in turn. */

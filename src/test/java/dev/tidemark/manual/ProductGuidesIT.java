@@ -1,0 +1,148 @@
+package dev.tidemark.manual;
+
+import static dev.tidemark.support.Waiting.await;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+
+import dev.tidemark.support.Waiting;
+import dev.tidemark.support.browser.Chromium;
+import dev.tidemark.support.build.Program;
+import dev.tidemark.support.build.Python;
+import dev.tidemark.support.build.TestJvms;
+import java.io.IOException;
+import java.net.URI;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
+import java.time.Duration;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+
+/** The dashboard, the shop and the chat run as their guides print them, also through a kill of the server. */
+@Timeout(Waiting.TEST_DEADLINE_S)
+class ProductGuidesIT {
+    /** Shows in the title how many rows have each temperature. */
+    private static final String WATCH_DASHBOARD = """
+            <script>
+              setInterval(() => {
+                const rows = {};
+                for (const row of document.querySelectorAll('li')) {
+                  const celsius = row.textContent.split(' ')[1];
+                  rows[celsius] = (rows[celsius] ?? 0) + 1;
+                }
+                document.title = Object.entries(rows).map(([celsius, n]) => `${n} at ${celsius}`).join(', ');
+              }, 50);
+            </script>
+            """;
+
+    /** A moderator who answers "Hello", erases "Spam", and reloads once at "Reload". The title has all that the page shows. */
+    private static final String MODERATE = """
+            <script>
+              const sockets = [];
+              window.WebSocket = class extends WebSocket { constructor(...given) { super(...given); sockets.push(this); } };
+              const reloaded = sessionStorage.getItem('guest: Reload');
+              const reactions = {
+                'guest: Hello': () => { document.querySelector('input').value = 'Welcome'; document.forms[0].requestSubmit(); },
+                'guest: Spam': line => line.dispatchEvent(new MouseEvent('dblclick')),
+                'guest: Reload': () => location.reload(),
+              };
+              setInterval(() => {
+                for (const line of document.querySelectorAll('li')) {
+                  if (sessionStorage.getItem(line.textContent)) continue;
+                  sessionStorage.setItem(line.textContent, 'seen');
+                  reactions[line.textContent]?.(line);
+                }
+                const texts = tag => [...document.querySelectorAll(tag)].map(element => element.textContent);
+                const open = sockets.filter(socket => socket.readyState === WebSocket.OPEN).length;
+                document.title = [`${texts('button').length} rooms on ${open}`, ...texts('button').filter(text => text.includes('(')),
+                  ...texts('li'), ...reloaded ? ['reloaded'] : []].join(', ');
+              }, 50);
+            </script>
+            """;
+
+    @TempDir
+    Path folder;
+
+    @BeforeEach
+    void needPrograms() {
+        var unused = Stream.of(Program.CURL, Program.NODE, Program.OPENSSL, Program.CHROMIUM)
+                .map(Program::path)
+                .toList();
+    }
+
+    @Test
+    void theDashboardAndTheShop() throws IOException {
+        String python = "python3() { PYTHONPATH='%s' command '%s' -B \"$@\"; }"
+                .formatted(Path.of("src/main/python").toAbsolutePath(), Python.forTheClient());
+        try (Chromium browser = new Chromium();
+                Walkthrough reader =
+                        new Walkthrough(folder, URI.create(browser.origin()).getPort())) {
+            Terminals shell = reader.terminals();
+            assertEquals("", shell.run(python));
+            reader.follow(Page.of("docs/dashboard.md").text());
+            browser.open(Files.readString(folder.resolve("site/index.html")) + WATCH_DASHBOARD);
+            Page shop = Page.of("docs/shop.md");
+            reader.follow(shop.text());
+            String report = shop.blocks("").get(0);
+            awaitOutput(shell, "python3 shop.py report", report);
+            awaitTitle(browser, "999 at 20, 1 at 95");
+
+            assertEquals("", shell.run("node devices.mjs 21; python3 shop.py place orders/3 70 2"));
+            shell.killServer();
+            shell.serve("tidemark serve --config dashboard.yaml");
+            assertEquals("", shell.run("""
+                    echo '{"celsius":99}' | tidemark append devices/new > /dev/null
+                    python3 shop.py place orders/4 80
+                    """));
+
+            awaitTitle(browser, "1000 at 21, 1 at 99");
+            awaitOutput(shell, "sort -u alerts.log", "devices/7 is at 95\ndevices/new is at 99\n");
+            awaitOutput(shell, "python3 shop.py report", report + "orders/3 reminded 70\norders/4 placed 80\n");
+            assertEquals(
+                    "1\n", shell.run("curl $TIDEMARK_URL/v1/streams/devices%2Fnew | grep -c 'event_max_age\":\"30d'"));
+        }
+    }
+
+    @Test
+    void theChat() throws IOException {
+        int port = TestJvms.freePort();
+        try (Chromium browser = new Chromium();
+                Walkthrough reader = new Walkthrough(folder, port)) {
+            Terminals shell = reader.terminals();
+            reader.follow(Page.of("docs/chat.md").text());
+            Files.writeString(folder.resolve("chat.html"), MODERATE, StandardOpenOption.APPEND);
+            awaitOutput(shell, "cat backend.log", "ready\n");
+            assertEquals("", shell.run("""
+                    say() { curl -f -o /dev/null 127.0.0.1:%d/say -d '{"room":"chat/'$1'","text":"'$2'"}'; }
+                    say 7 One; say 7 Two; say 0 Hello
+                    """.formatted(port)));
+            browser.openAt("http://127.0.0.1:" + port + "/?user=moderator");
+            awaitTitle(browser, "100 rooms on 1, chat/7 (2), guest: Hello, moderator: Welcome");
+            assertEquals("", shell.run("say 0 Spam"));
+            awaitTitle(browser, "100 rooms on 1, chat/7 (2), guest: Hello, moderator: Welcome, erased");
+
+            shell.killServer();
+            assertEquals("", shell.run("say 7 Three & say 99 One & say 0 Meanwhile &"));
+            shell.serve("tidemark serve --config chat.yaml");
+
+            String all =
+                    "100 rooms on 1, chat/7 (3), chat/99 (1), guest: Hello, moderator: Welcome, erased, guest: Meanwhile";
+            awaitTitle(browser, all);
+            assertEquals("", shell.run("say 0 Reload"));
+            awaitTitle(browser, all + ", guest: Reload, reloaded");
+            assertEquals("Hello\n", shell.run("""
+                    curl -H "Authorization: Bearer $(curl 127.0.0.1:%d/token)" "$TIDEMARK_URL/v1/tails?prefix=chat/0" | grep -oE 'Hello|Spam'
+                    """.formatted(port)));
+        }
+    }
+
+    private static void awaitTitle(Chromium browser, String title) {
+        await().untilAsserted(() -> assertEquals(title, browser.title()));
+    }
+
+    private static void awaitOutput(Terminals shell, String command, String output) {
+        await().pollInterval(Duration.ofMillis(200)).untilAsserted(() -> assertEquals(output, shell.run(command)));
+    }
+}
