@@ -87,7 +87,7 @@ final class Tries {
                 // The last try may have had no time for an answer. What the server said before tells more.
                 boolean tooLate = failure.status() == 0 && time.nowNs() >= endNs;
                 TidemarkException e = tooLate && answer != null ? answer : failure;
-                answer = e.status() == 0 ? answer : e;
+                answer = e.status() != 0 || e.type().equals(TidemarkException.INCOMPLETE) ? e : answer;
                 Stored stored = append ? maybeStored ? Stored.UNKNOWN : Stored.NO : null;
                 TidemarkException soFar = e.with(stored, "");
                 if (!e.retryable() || !retryIf.test(soFar)) {

@@ -30,6 +30,7 @@ import io.vertx.core.json.JsonObject;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /** Routes for streams themselves: list, show, create, delete, seam, audit, fold. */
@@ -60,8 +61,11 @@ final class StreamRoutes {
         List<Future<Seam>> seams = page.streams().stream()
                 .map(stream -> reads.seam(stream.id().name()))
                 .toList();
-        exchange.onResult(
-                Future.join(seams), all -> exchange.guard(() -> exchange.json(200, list(page, seams, query))));
+        Future<?> known = Future.join(seams);
+        if (exchange.pageWithinMs > 0 && !known.isComplete()) {
+            known = known.timeout(exchange.pageWithinMs, TimeUnit.MILLISECONDS);
+        }
+        exchange.onResult(known, all -> exchange.guard(() -> exchange.json(200, list(page, seams, query))));
     }
 
     private static JsonOut list(ListPage page, List<Future<Seam>> seams, ListQuery query) {
@@ -107,7 +111,11 @@ final class StreamRoutes {
             json.ascii(",\"archived_events\":").number(seam.archivedEvents());
             json.ascii(",\"fold_lag_ms\":").number(seam.foldLagMs());
         } else {
-            json.ascii(",\"unavailable\":").string(ProblemJson.of(asked.cause()).detail());
+            json.ascii(",\"unavailable\":")
+                    .string(
+                            asked.failed()
+                                    ? ProblemJson.of(asked.cause()).detail()
+                                    : "the stream is being opened or deleted");
         }
         json.ascii("}");
     }

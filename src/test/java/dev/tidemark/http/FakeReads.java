@@ -20,6 +20,7 @@ import dev.tidemark.read.TailAnswer;
 import dev.tidemark.read.View;
 import io.vertx.core.Context;
 import io.vertx.core.Future;
+import io.vertx.core.Promise;
 import io.vertx.core.Vertx;
 import java.util.List;
 import java.util.Map;
@@ -46,6 +47,8 @@ final class FakeReads implements Reads {
     volatile boolean tailComplete = true;
     /** Scans end where the live log would begin, which is away. */
     volatile boolean liveAway;
+    /** The seam of this stream never comes. */
+    volatile String stuck = "";
 
     FakeStream stream(String name) {
         return streams.computeIfAbsent(name, n -> new FakeStream(n, 4711 + streams.size()));
@@ -137,7 +140,7 @@ final class FakeReads implements Reads {
 
     @Override
     public Future<Seam> seam(StreamName name) {
-        return answer(() -> seam(existing(name)));
+        return name.value().equals(stuck) ? Promise.<Seam>promise().future() : answer(() -> seam(existing(name)));
     }
 
     static Seam seam(FakeStream stream) {

@@ -275,6 +275,23 @@ class ForwardingIT {
     }
 
     @Test
+    void aSlowStreamTakesNoShardOutOfTheList() throws IOException {
+        edge.reads.stream("quick");
+        edge.reads.stream("slow");
+        edge.reads.stuck = "slow";
+        JsonObject page =
+                EdgeFixture.json(Waiting.await().until(() -> edge.get("/v1/streams"), list -> list.status() == 200));
+        assertFalse(page.containsKey("missing_shards"));
+        assertEquals(
+                List.of("slow"),
+                page.getJsonArray("streams").stream()
+                        .map(JsonObject.class::cast)
+                        .filter(one -> one.containsKey("unavailable"))
+                        .map(one -> one.getString("stream"))
+                        .toList());
+    }
+
+    @Test
     void theListNamesMissingShards() throws IOException {
         edge.ownerShards.here = false;
         JsonObject list = EdgeFixture.json(edge.get("/v1/streams"));

@@ -64,6 +64,9 @@ public final class Exchange {
     /** True if the answer is compressed for a client that asks, unless it is small or a subscription. */
     public boolean compressible;
 
+    /** Time after which a page of a list must go out with what it has, because another node waits for it; 0 for no limit. */
+    public long pageWithinMs;
+
     final HttpEdge edge;
     private final Thread eventLoop = Thread.currentThread();
     private final Context context = Vertx.currentContext();

@@ -63,6 +63,7 @@ final class StreamList {
 
     /** Tells the node that asks which shards this node's page is about: those that were here both before and after it was made. */
     static void nameOwnShards(Exchange exchange, ShardMap shards) {
+        exchange.pageWithinMs = ANSWER_MS / 2;
         List<Integer> before = IntStream.range(0, shards.shards())
                 .filter(shards::isHere)
                 .boxed()
