@@ -705,13 +705,13 @@
                     <exclude>META-INF/maven/**</exclude>
                     <exclude>module-info.class</exclude>
                     <exclude>redis/embedded/**</exclude>
-                    <!-- Binaries for other systems than Linux on x86-64 and aarch64, and classes that only those systems need. -->
-                    <exclude>%regex[redis-server-.*(darwin|windows|386).*]</exclude>
-                    <exclude>%regex[jni/(?!(x86_64|aarch64)-Linux/).*]</exclude>
+                    <!-- Binaries for other systems than Linux and macOS on x86-64 and aarch64, and classes that only those need. macOS needs no JNA. -->
+                    <exclude>%regex[redis-server-.*(windows|386).*]</exclude>
+                    <exclude>%regex[jni/(?!(x86_64|aarch64)-Linux/|Darwin/).*]</exclude>
                     <exclude>%regex[com/sun/jna/(?!linux-(x86-64|aarch64)/)[^/]+/.*jnidispatch.*]</exclude>
-                    <exclude>%regex[(?!linux/(amd64|aarch64)/)[^/]+/[^/]+/libzstd-jni.*]</exclude>
+                    <exclude>%regex[(?!linux/(amd64|aarch64)/|darwin/)[^/]+/[^/]+/libzstd-jni.*]</exclude>
                     <exclude>com/sun/jna/platform/win32/**</exclude>
-                    <exclude>%regex[jnr/constants/platform/(aix|darwin|dragonflybsd|freebsd|openbsd|solaris|windows)/.*]</exclude>
+                    <exclude>%regex[jnr/constants/platform/(aix|dragonflybsd|freebsd|openbsd|solaris|windows)/.*]</exclude>
                   </excludes>
                 </filter>
               </filters>

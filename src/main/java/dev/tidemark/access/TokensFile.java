@@ -11,6 +11,7 @@ import java.nio.file.LinkOption;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 import java.nio.file.StandardOpenOption;
+import java.nio.file.attribute.FileAttribute;
 import java.nio.file.attribute.PosixFileAttributeView;
 import java.nio.file.attribute.PosixFileAttributes;
 import java.nio.file.attribute.PosixFilePermissions;
@@ -108,7 +109,12 @@ public final class TokensFile {
         Path target = file.toAbsolutePath();
         Path lock = target.resolveSibling("." + target.getFileName() + ".lock");
         Path fresh = target.resolveSibling("." + target.getFileName() + ".new");
-        var forOwner = PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rw-------"));
+        boolean hasModes = target.getFileSystem().supportedFileAttributeViews().contains("posix");
+        FileAttribute<?>[] forOwner = hasModes
+                ? new FileAttribute<?>[] {
+                    PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rw-------"))
+                }
+                : new FileAttribute<?>[0];
         try (FileChannel channel =
                 FileChannel.open(lock, Set.of(StandardOpenOption.CREATE, StandardOpenOption.WRITE), forOwner)) {
             FileLock unusedLock = channel.lock();
@@ -122,7 +128,7 @@ public final class TokensFile {
                 }
                 out.force(true);
             }
-            if (Files.exists(target)) {
+            if (hasModes && Files.exists(target)) {
                 PosixFileAttributes old = Files.readAttributes(target, PosixFileAttributes.class);
                 PosixFileAttributeView view =
                         Files.getFileAttributeView(fresh, PosixFileAttributeView.class, LinkOption.NOFOLLOW_LINKS);

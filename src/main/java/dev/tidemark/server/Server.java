@@ -3,6 +3,7 @@ package dev.tidemark.server;
 import dev.tidemark.archive.Archive;
 import dev.tidemark.runtime.CheckedClock;
 import dev.tidemark.runtime.Clock;
+import dev.tidemark.runtime.OperatingSystem;
 import dev.tidemark.server.config.Configuration;
 import dev.tidemark.server.config.ConfigurationKey;
 import dev.tidemark.server.config.TestClock;
@@ -76,6 +77,9 @@ public final class Server {
      */
     public static Server start(Configuration configuration) {
         long beganNs = Clock.system().monotonicNs();
+        if (OperatingSystem.current() == OperatingSystem.WINDOWS) {
+            throw new StartException("the server doesn't run on Windows itself: use WSL 2 or the container", null);
+        }
         introduce(configuration);
         if (!Archive.hasJvmFlags()) {
             throw new StartException("the archive needs a JVM with these flags: " + Archive.JVM_FLAGS, null);
@@ -149,6 +153,10 @@ public final class Server {
         }
         if (System.getProperty(DIRECT_BYTES_MAX) == null) {
             System.setProperty(DIRECT_BYTES_MAX, Long.toString(DirectMemory.bytesMax() / 8 * 7));
+        }
+        if (OperatingSystem.current() != OperatingSystem.LINUX) {
+            // Netty's resolver would miss the name servers of a VPN.
+            System.getProperties().putIfAbsent("vertx.disableDnsResolver", "true");
         }
         return Vertx.vertx(options);
     }

@@ -102,7 +102,9 @@ public final class DirectoryStore implements ObjectStore {
     private void collect(Path directory, String prefix, List<Stored> found) throws IOException {
         try (DirectoryStream<Path> entries = Files.newDirectoryStream(directory)) {
             for (Path entry : entries) {
-                String name = root.relativize(entry).toString();
+                String name = root.relativize(entry)
+                        .toString()
+                        .replace(root.getFileSystem().getSeparator(), "/");
                 if (!name.startsWith(prefix) || (name.endsWith(UNFINISHED) && !Files.isDirectory(entry))) {
                     continue;
                 }

@@ -3,6 +3,8 @@ package dev.tidemark.packaging;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Map;
@@ -48,5 +50,35 @@ class LauncherTest {
     void theMarkingThresholdHasTheNameThatTheJvmKnows() throws Exception {
         assertTrue(flags(26, Map.of(), "serve").contains("-XX:InitiatingHeapOccupancyPercent=60"));
         assertTrue(flags(27, Map.of(), "serve").contains("-XX:G1IHOP=60"));
+    }
+
+    /** A PATH that begins with these scripts, by name. */
+    private String pathWith(Map<String, String> scripts) throws IOException {
+        Path bin = Files.createDirectories(dir.resolve("usr/bin"));
+        for (var script : scripts.entrySet()) {
+            assertTrue(Files.writeString(bin.resolve(script.getKey()), "#!/bin/sh\n" + script.getValue())
+                    .toFile()
+                    .setExecutable(true));
+        }
+        return bin + ":" + System.getenv("PATH");
+    }
+
+    @Test
+    void theJavaAndStatOfMacOsAreUnderstood() throws Exception {
+        String path = pathWith(Map.of(
+                "java", "exec \"$HOME/bin/java\" \"$@\"",
+                "java_home", "echo \"$HOME\"",
+                "stat", "[ \"$3\" = -f ] && printf 7-8-"));
+        String flags = flags(25, Map.of("PATH", path, "JAVA_HOME", ""), "--version");
+        assertTrue(flags.contains("unsafe-memory-access=allow"), flags);
+        assertTrue(flags.contains("/7-8-classes -Dtidemark.terminals= -jar"), flags);
+    }
+
+    @Test
+    void aJavacWithoutAJdkStopsTheBuild() throws Exception {
+        String path = pathWith(Map.of("javac", "exit 1", "mvn", "exit 0"));
+        Process build = new ProcessBuilder("env", "PATH=" + path, "packaging/build").start();
+        assertTrue(new String(build.getErrorStream().readAllBytes(), StandardCharsets.UTF_8).contains("needs a JDK"));
+        assertEquals(1, build.waitFor());
     }
 }

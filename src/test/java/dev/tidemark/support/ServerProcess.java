@@ -358,8 +358,8 @@ public final class ServerProcess implements AutoCloseable {
         try {
             String stat = Files.readString(Path.of("/proc/" + process.pid() + "/stat"));
             return stat.startsWith("Z", stat.lastIndexOf(')') + 2);
-        } catch (NoSuchFileException gone) {
-            return true;
+        } catch (NoSuchFileException goneOrNoProc) {
+            return !process.isAlive();
         }
     }
 

@@ -1,6 +1,7 @@
 package dev.tidemark.archive.data;
 
 import dev.tidemark.archive.ArchiveException;
+import dev.tidemark.runtime.OperatingSystem;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
@@ -284,21 +285,22 @@ public final class DataDirectory implements AutoCloseable {
         } catch (IOException e) {
             file = null;
         }
-        String machine = aboutMachine("hostname", "this machine");
+        String machine = hostName();
         return path + " on " + machine + " (" + Integer.toHexString(Objects.hash(file, boot())) + ")";
     }
 
     /** Number that changes whenever the machine starts anew; 0 if unknown. */
     public static long boot() {
-        return UUID.fromString(aboutMachine("random/boot_id", new UUID(0, 0).toString()))
-                .getMostSignificantBits();
+        return OperatingSystem.bootId()
+                .map(id -> UUID.fromString(id).getMostSignificantBits())
+                .orElse(0L);
     }
 
-    private static String aboutMachine(String what, String otherwise) {
+    private static String hostName() {
         try {
-            return Files.readString(Path.of("/proc/sys/kernel", what)).trim();
+            return Files.readString(Path.of("/proc/sys/kernel/hostname")).trim();
         } catch (IOException e) {
-            return otherwise;
+            return "this machine";
         }
     }
 

@@ -2,6 +2,7 @@ package dev.tidemark.archive.data;
 
 import dev.tidemark.archive.ArchiveException;
 import dev.tidemark.runtime.BlockingCalls;
+import dev.tidemark.runtime.OperatingSystem;
 import java.io.File;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -37,9 +38,12 @@ public class Disk {
         }
     }
 
-    /** Waits until the directory's entries are on disk. */
+    /** Waits until the directory's entries are on disk. Windows, where only commands run, can't open a directory for that. */
     public void forceDirectory(Path directory) throws IOException {
         BlockingCalls.check();
+        if (OperatingSystem.current() == OperatingSystem.WINDOWS) {
+            return;
+        }
         try (FileChannel channel = FileChannel.open(directory, StandardOpenOption.READ)) {
             channel.force(true);
         }

@@ -1,5 +1,6 @@
 package dev.tidemark.archive.data;
 
+import dev.tidemark.runtime.OperatingSystem;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -35,7 +36,7 @@ final class PrivateFiles {
      * the system has no such call, only the directories keep others out.
      */
     static synchronized void fromNowOn() {
-        if (masked) {
+        if (masked || OperatingSystem.current() == OperatingSystem.WINDOWS) {
             return;
         }
         masked = true;

@@ -76,7 +76,7 @@ public final class ConsumeCommand extends StreamCommand {
     @Option(
             names = "--shield",
             description =
-                    "Run COMMAND in a session of its own, so that Ctrl-C and other signals to the process group let it finish. Needs setsid.")
+                    "Run COMMAND in a session of its own, so that Ctrl-C and other signals to the process group let it finish. Needs setsid or perl.")
     private boolean shield;
 
     @Option(

@@ -2,6 +2,7 @@ package dev.tidemark.cli.events;
 
 import dev.tidemark.cli.terminal.CommandFailure;
 import dev.tidemark.client.Event;
+import dev.tidemark.runtime.OperatingSystem;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.util.ArrayList;
@@ -38,9 +39,15 @@ final class JobCommand {
      */
     JobCommand(List<String> words, boolean shielded, boolean endsLine) {
         typed = words;
-        launched = new ArrayList<>(shielded ? List.of("setsid", "--") : List.of());
+        launched = new ArrayList<>(shielded ? ownSession() : List.of());
         launched.addAll(ShellWords.exactly(words));
         this.endsLine = endsLine;
+    }
+
+    private static List<String> ownSession() {
+        return OperatingSystem.ownSession()
+                .orElseThrow(() ->
+                        CommandFailure.usage("a session for the command needs setsid or perl, on Linux or macOS"));
     }
 
     /**

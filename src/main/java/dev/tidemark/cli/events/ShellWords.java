@@ -1,5 +1,6 @@
 package dev.tidemark.cli.events;
 
+import dev.tidemark.runtime.OperatingSystem;
 import java.nio.charset.Charset;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
@@ -19,7 +20,10 @@ final class ShellWords {
         // Java 17 uses the first of these encodings, and later versions the second.
         boolean utf8 = Charset.defaultCharset().equals(StandardCharsets.UTF_8)
                 && "UTF-8".equalsIgnoreCase(System.getProperty("sun.jnu.encoding"));
-        if (utf8 || String.join("", words).chars().allMatch(c -> c < 0x80)) {
+        // Windows has no such shell, and takes arguments as UTF-16.
+        if (utf8
+                || OperatingSystem.current() == OperatingSystem.WINDOWS
+                || String.join("", words).chars().allMatch(c -> c < 0x80)) {
             return words;
         }
         String line = Stream.concat(withOddVariables().stream(), words.stream())

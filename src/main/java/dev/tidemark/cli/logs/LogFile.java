@@ -1,5 +1,6 @@
 package dev.tidemark.cli.logs;
 
+import dev.tidemark.cli.terminal.CommandFailure;
 import dev.tidemark.event.text.TextEncoding;
 import java.io.Closeable;
 import java.io.IOException;
@@ -40,6 +41,9 @@ public sealed class LogFile implements Closeable permits GzipLogFile {
                         : null;
             } catch (NoSuchFileException e) {
                 return null;
+            } catch (UnsupportedOperationException noInodes) {
+                throw CommandFailure.usage(
+                        "following a file needs Linux, macOS or WSL 2; pipe its lines into `tidemark append` instead");
             }
         }
     }

@@ -2,8 +2,10 @@ package dev.tidemark.cli.terminal;
 
 import dev.tidemark.client.wire.LineReader;
 import dev.tidemark.event.id.Problem;
+import dev.tidemark.runtime.OperatingSystem;
 import java.io.BufferedInputStream;
 import java.io.BufferedOutputStream;
+import java.io.Console;
 import java.io.FileDescriptor;
 import java.io.FileInputStream;
 import java.io.FileOutputStream;
@@ -81,12 +83,28 @@ public final class Terminal {
     }
 
     private static boolean isTerminal(int descriptor) {
+        if (!OperatingSystem.hasProc()) {
+            String ofLauncher = System.getProperty("tidemark.terminals");
+            return ofLauncher == null ? hasConsole() : ofLauncher.contains(Integer.toString(descriptor));
+        }
         try {
             String target = Files.readSymbolicLink(Path.of("/proc/self/fd/" + descriptor))
                     .toString();
             return target.startsWith("/dev/pts/") || target.startsWith("/dev/tty") || target.equals("/dev/console");
         } catch (IOException | UnsupportedOperationException e) {
-            return false; // not Linux: no progress
+            return false;
+        }
+    }
+
+    /** True if both input and output are a terminal. Java 22 to 24 have a console without one too. */
+    @SuppressWarnings("SystemConsoleNull")
+    private static boolean hasConsole() {
+        Console console = System.console();
+        try {
+            return console != null
+                    && Boolean.TRUE.equals(Console.class.getMethod("isTerminal").invoke(console));
+        } catch (ReflectiveOperationException beforeJava22) {
+            return true;
         }
     }
 

@@ -15,19 +15,24 @@ import java.util.regex.Pattern;
  * <pre>
  *   socket=/srv/tidemark/redis/redis.sock
  *   pid=4711
+ *   identity=(dev=801,ino=52) 1798259660117
  * </pre>
  *
  * @param socket path of its socket; empty if unknown
  * @param pid 0 if unknown
+ * @param identity tells the directory from a copy, and the process from a later one with its pid; empty if unknown
  */
-record ChildFile(String socket, long pid) {
+record ChildFile(String socket, long pid, String identity) {
     private static final String NAME = "child";
 
     /** Reads the file, as far as it can be understood. */
     static ChildFile read(Path directory) throws IOException {
         Path file = directory.resolve(NAME);
         String text = Files.exists(file) ? new String(Files.readAllBytes(file), StandardCharsets.UTF_8) : "";
-        return new ChildFile(value(text, "socket=(/.+)"), Long.parseLong("0" + value(text, "pid=(\\d{1,9})")));
+        return new ChildFile(
+                value(text, "socket=(/.+)"),
+                Long.parseLong("0" + value(text, "pid=(\\d{1,9})")),
+                value(text, "identity=(.+)"));
     }
 
     private static String value(String text, String line) {
@@ -37,7 +42,7 @@ record ChildFile(String socket, long pid) {
 
     void write(Path directory) throws IOException {
         Path unfinished = directory.resolve(NAME + ".tmp");
-        Files.writeString(unfinished, "socket=" + socket + "\npid=" + pid + "\n");
+        Files.writeString(unfinished, "socket=" + socket + "\npid=" + pid + "\nidentity=" + identity + "\n");
         Files.move(
                 unfinished,
                 directory.resolve(NAME),

@@ -5,6 +5,7 @@ import dev.tidemark.livelog.redis.RedisFacts;
 import dev.tidemark.livelog.redis.RedisLink;
 import dev.tidemark.livelog.redis.RedisSettings;
 import dev.tidemark.runtime.Clock;
+import dev.tidemark.runtime.OperatingSystem;
 import io.vertx.core.Future;
 import io.vertx.core.Vertx;
 import io.vertx.redis.client.Command;
@@ -16,6 +17,7 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.DirectoryStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.attribute.BasicFileAttributes;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -39,7 +41,6 @@ final class ChildProcess {
     private static final int HEAD_BYTES = 64;
     private static final String BIN = "bin";
     private static final Path PROC = Path.of("/proc");
-    private static final List<Path> SETSID = List.of(Path.of("/usr/bin/setsid"), Path.of("/bin/setsid"));
 
     private final Vertx vertx;
     private final ChildRedis.Settings settings;
@@ -78,7 +79,7 @@ final class ChildProcess {
     Running ensure(@Nullable Path socket) throws IOException {
         ChildSocket.createPrivate(directory);
         ChildFile known = ChildFile.read(directory);
-        Optional<ProcessHandle> left = find(known.pid());
+        Optional<ProcessHandle> left = find(known);
         if (left.isPresent()) {
             Path last = known.socket().isEmpty() ? ChildSocket.in(directory) : Path.of(known.socket());
             if (Files.exists(last) && ChildSocket.isPrivate(last.resolveSibling("")) && answers(left.get(), last)) {
@@ -100,17 +101,32 @@ final class ChildProcess {
     /**
      * The living Redis of this directory and user.
      *
-     * @param pid noted by the last server; needed only where {@code /proc} doesn't tell in which directory a process works
+     * @param known noted by the last server; needed only where {@code /proc} doesn't tell in which directory a process works
      */
-    private Optional<ProcessHandle> find(long pid) {
-        if (!Files.isDirectory(PROC)) {
-            return ProcessHandle.of(pid)
-                    .filter(handle ->
-                            handle.isAlive() && isRedis(handle.info().command().orElse("")));
+    private Optional<ProcessHandle> find(ChildFile known) throws IOException {
+        if (!OperatingSystem.hasProc()) {
+            Optional<ProcessHandle> noted = ProcessHandle.of(known.pid()).filter(ProcessHandle::isAlive);
+            if (noted.isPresent() && !known.identity().isEmpty()) {
+                return known.identity().equals(identity(noted.get())) ? noted : Optional.empty();
+            }
+            return noted.filter(handle -> isRedis(handle.info().command().orElse("")));
         }
         try (Stream<ProcessHandle> all = ProcessHandle.allProcesses()) {
             return all.filter(this::worksHere).findFirst();
         }
+    }
+
+    private String identity(ProcessHandle handle) throws IOException {
+        Object folder =
+                Files.readAttributes(directory, BasicFileAttributes.class).fileKey();
+        return handle.info()
+                .startInstant()
+                .map(start -> folder + " " + start.toEpochMilli())
+                .orElse("");
+    }
+
+    private void note(ProcessHandle process, Path socket) throws IOException {
+        new ChildFile(socket.toString(), process.pid(), identity(process)).write(directory);
     }
 
     private boolean worksHere(ProcessHandle handle) {
@@ -134,7 +150,7 @@ final class ChildProcess {
      * for it.
      */
     static boolean hasEnded(ProcessHandle handle) {
-        if (!handle.isAlive() || !Files.isDirectory(PROC)) {
+        if (!handle.isAlive() || !OperatingSystem.hasProc()) {
             return !handle.isAlive();
         }
         try {
@@ -161,7 +177,7 @@ final class ChildProcess {
             String info = Files.exists(socket) ? ask(socket, Request.cmd(Command.INFO)) : "";
             if (info.contains("process_id:" + process.pid() + "\r\n")) {
                 if (!info.contains("\r\nloading:1\r\n")) {
-                    new ChildFile(socket.toString(), process.pid()).write(directory);
+                    note(process, socket);
                     return true;
                 }
                 silentSince = clock.monotonicNs();
@@ -219,7 +235,7 @@ final class ChildProcess {
         Path socket = last == null ? ChildSocket.choose(directory) : last;
         ChildSocket.prepare(socket);
         Files.write(directory.resolve("redis.conf"), configuration(socket));
-        new ChildFile(socket.toString(), 0).write(directory);
+        new ChildFile(socket.toString(), 0, "").write(directory);
         Path log = directory.resolve("redis.log");
         long logStart = Files.exists(log) ? Files.size(log) : 0;
         ProcessBuilder builder = new ProcessBuilder(command(binary));
@@ -229,6 +245,10 @@ final class ChildProcess {
                 .redirectErrorStream(true)
                 .redirectOutput(ProcessBuilder.Redirect.appendTo(log.toFile()))
                 .start();
+        if (!OperatingSystem.hasProc()) {
+            // The next server must find a Redis that is still loading when this one is killed.
+            note(process.toHandle(), socket);
+        }
         if (answers(process.toHandle(), socket)) {
             return new Running(process.toHandle(), socket, false);
         }
@@ -276,8 +296,7 @@ final class ChildProcess {
 
     /** The command that starts Redis in a session of its own, so that Ctrl-C on the terminal reaches only the server. */
     private static List<String> command(RedisBinary binary) {
-        List<String> command = new ArrayList<>();
-        SETSID.stream().filter(Files::isExecutable).findFirst().ifPresent(setsid -> command.add(setsid.toString()));
+        List<String> command = new ArrayList<>(OperatingSystem.ownSession().orElse(List.of()));
         command.add(binary.executable().toString());
         command.add("redis.conf");
         return command;

@@ -114,11 +114,11 @@ public record RedisBinary(Path executable, String version) {
         return new RedisBinary(executable, version.group(1));
     }
 
-    /** The shipped binary is static, so no library can be missing. Java names the number of the error with which a start failed. */
+    /** The shipped binary needs no library that could be missing. Java names the number of the error with which a start failed. */
     static String hint(String printed) {
         return DENIED.matcher(printed).find()
                 ? "see whether the file system of the data directory allows programs (noexec)"
-                : "see whether this system allows and can run a static Linux program";
+                : "see whether this system allows and can run that program (macOS needs version 14)";
     }
 
     private static Path extracted(String resource, Path directory) throws IOException {

@@ -13,6 +13,7 @@ import dev.tidemark.livelog.RedisProcess;
 import dev.tidemark.livelog.redis.RedisFacts;
 import dev.tidemark.livelog.redis.RedisSettings;
 import dev.tidemark.runtime.Clock;
+import dev.tidemark.support.Imitated;
 import dev.tidemark.support.build.TestJvms;
 import dev.tidemark.support.client.PlainRedis;
 import io.vertx.core.Vertx;
@@ -192,7 +193,7 @@ final class ChildRedisIT {
         Path directory = Files.createDirectories(data.resolve("redis"));
         Path socket = directory.resolve("redis.sock");
         try (RedisProcess impostor = RedisProcess.start("--unixsocket", socket.toString())) {
-            new ChildFile(socket.toString(), impostor.pid()).write(directory);
+            new ChildFile(socket.toString(), impostor.pid(), "").write(directory);
             ChildRedis child = start();
             assertFalse(child.reused());
             assertNotEquals(impostor.pid(), child.pid());
@@ -241,7 +242,7 @@ final class ChildRedisIT {
         Files.setPosixFilePermissions(elsewhere, PosixFilePermissions.fromString("rwxr-xr-x"));
         Path socket = Files.createSymbolicLink(
                 elsewhere.resolve("redis.sock"), Path.of(left.address().path()));
-        new ChildFile(socket.toString(), left.pid()).write(data.resolve("redis"));
+        new ChildFile(socket.toString(), left.pid(), "").write(data.resolve("redis"));
         ChildRedis again = start();
         assertFalse(again.reused());
         assertEquals(
@@ -264,11 +265,28 @@ final class ChildRedisIT {
     }
 
     @Test
+    void withoutProcAChildIsFoundAgainButNotFromACopyOfItsDirectory(@TempDir Path copy) throws Throwable {
+        Imitated.on("Mac OS X", () -> {
+            ChildRedis left = leftBehind();
+            Files.copy(
+                    data.resolve("redis/child"),
+                    Files.createDirectory(copy.resolve("redis")).resolve("child"));
+            ChildRedis ofCopy = await(ChildRedis.start(
+                    vertx, new ChildRedis.Settings(copy, "always", 0, "", 10_000, 5_000), Clock.system(), () -> {}));
+            await(ofCopy.stop());
+            assertFalse(ofCopy.reused());
+            ChildRedis again = start();
+            assertEquals(left.pid(), again.pid());
+            await(again.stop());
+        });
+    }
+
+    @Test
     void aStaleFileThatNamesAnotherProgramIsIgnored() throws IOException {
         Files.createDirectories(data.resolve("redis"));
         try (RedisProcess other = RedisProcess.start()) {
             for (long pid : List.of(ProcessHandle.current().pid(), other.pid(), 1L)) {
-                new ChildFile(data.resolve("redis/redis.sock").toString(), pid).write(data.resolve("redis"));
+                new ChildFile(data.resolve("redis/redis.sock").toString(), pid, "").write(data.resolve("redis"));
                 ChildRedis child = start();
                 assertFalse(child.reused());
                 await(child.stop());
