@@ -311,7 +311,7 @@ export interface GroupInfo {
   behind: number | null;
   behind_ms: number | null;
   oldest_pending_ms?: number | null;
-  /** With `due_at`: pending events that wait for their time. */
+  /** Pending events that wait for the time of `due_at` or of a postponement. */
   scheduled?: number;
   next_due_in_ms?: number | null;
   /** With `order_key`: pending events that wait for their key. */
@@ -346,6 +346,8 @@ export interface ReleaseOptions {
 export interface PendingEvent {
   id: string;
   state: 'held' | 'delayed' | 'due' | 'dead' | 'waiting' | 'scheduled';
+  /** With `order_key`: the first 200 bytes of the key, if the event can be read. */
+  key?: string;
   consumer: string;
   deliveries: number;
   idle_ms: number;
@@ -370,6 +372,8 @@ export interface Group<T = any> {
   release(consumer: string, ids: string[], delay?: string, options?: ReleaseOptions): Promise<Settled>;
   /** Ends the consumer's waiting takes, and gives its events back untried. `forget` also removes its name from the group. */
   leave(consumer: string, options?: { forget?: boolean; signal?: AbortSignal }): Promise<Settled>;
+  /** Schedules held events for a delay such as '30m', up to '366d'. Their delivery doesn't count. */
+  postpone(consumer: string, ids: string[], delay: string): Promise<Settled>;
   extend(consumer: string, ids: string[]): Promise<Settled>;
   reject(consumer: string, ids: string[], reason?: string): Promise<Settled>;
   /** Makes these dead letters due again, or all. */
@@ -407,6 +411,13 @@ export interface Worker {
 
 /** Thrown by the handler of {@link consume} to make a dead letter at once. The message is kept as the reason. */
 export class Rejection extends Error {}
+
+/** Thrown by the handler of {@link consume} to get the event again later. This is no failure, and the delivery doesn't count. */
+export class Postponement extends Error {
+  /** @param delay such as '30m', or milliseconds; at most 366 days */
+  constructor(delay: string | number);
+  readonly delayMs: number;
+}
 
 /** Works as one consumer of a group, which is created if need be. Returning acknowledges an event; throwing releases it. */
 export function consume<T = any>(

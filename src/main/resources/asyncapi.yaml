@@ -159,6 +159,7 @@ channels:
       ack: {$ref: '#/components/messages/ack'}
       release: {$ref: '#/components/messages/release'}
       extend: {$ref: '#/components/messages/extend'}
+      postpone: {$ref: '#/components/messages/postpone'}
       reject: {$ref: '#/components/messages/reject'}
       retry: {$ref: '#/components/messages/retry'}
       leave: {$ref: '#/components/messages/leave'}
@@ -235,6 +236,7 @@ operations:
       - $ref: '#/channels/consume/messages/ack'
       - $ref: '#/channels/consume/messages/release'
       - $ref: '#/channels/consume/messages/extend'
+      - $ref: '#/channels/consume/messages/postpone'
       - $ref: '#/channels/consume/messages/reject'
       - $ref: '#/channels/consume/messages/retry'
       - $ref: '#/channels/consume/messages/leave'
@@ -512,7 +514,7 @@ components:
         additionalProperties: false
         properties:
           type: {const: settled}
-          verb: {type: string, enum: [ack, release, extend, reject, retry, leave]}
+          verb: {type: string, enum: [ack, release, extend, reject, retry, postpone, leave]}
           count: {type: integer}
           dead: {type: integer, description: Number of events that a release has made dead letters. Missing if none.}
           ignored: {type: array, items: {type: string}}
@@ -556,6 +558,16 @@ components:
         properties:
           type: {const: extend}
           ids: {type: array, items: {$ref: '#/components/schemas/EventId'}}
+    postpone:
+      summary: Schedule the events for later. Their delivery doesn't count.
+      payload:
+        type: object
+        required: [type, ids, delay]
+        additionalProperties: false
+        properties:
+          type: {const: postpone}
+          ids: {type: array, items: {$ref: '#/components/schemas/EventId'}}
+          delay: {type: string, description: At most `366d`.}
     reject:
       summary: The events are dead letters.
       payload:

@@ -1280,6 +1280,37 @@ paths:
         '503': {$ref: '#/components/responses/Unavailable'}
         default: {$ref: '#/components/responses/Refused'}
 
+  /v1/streams/{stream}/groups/{group}/postpone:
+    parameters:
+      - $ref: '#/components/parameters/stream'
+      - $ref: '#/components/parameters/group'
+    post:
+      operationId: group_postpone
+      tags: [groups]
+      summary: Schedule held events for later
+      description: |
+        The delivery doesn't count, and the events take no place in `max_pending` until they are due. Their key or ordered group waits.
+        Refused while a cluster has older nodes. Only for the holder. Needs `consume`.
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema: {$ref: '#/components/schemas/Postpone'}
+      responses:
+        '200':
+          description: The verb is applied.
+          content:
+            application/json:
+              schema: {$ref: '#/components/schemas/Settled'}
+        '400': {$ref: '#/components/responses/Problem'}
+        '401': {$ref: '#/components/responses/Problem'}
+        '404': {$ref: '#/components/responses/Problem'}
+        '409': {$ref: '#/components/responses/Problem'}
+        '413': {$ref: '#/components/responses/Problem'}
+        '415': {$ref: '#/components/responses/Problem'}
+        '503': {$ref: '#/components/responses/Unavailable'}
+        default: {$ref: '#/components/responses/Refused'}
+
   /v1/streams/{stream}/groups/{group}/extend:
     parameters:
       - $ref: '#/components/parameters/stream'
@@ -2653,11 +2684,11 @@ components:
           type: [integer, 'null']
           format: int64
         scheduled:
-          description: Pending events that wait for their time. Only with `due_at`.
+          description: Pending events that wait for the time of `due_at` or of a postponement.
           type: integer
           format: int64
         next_due_in_ms:
-          description: Time until the next scheduled event is due; null if there is none. Only with `due_at`.
+          description: Time until the next scheduled event is due; null if there is none.
           type: [integer, 'null']
           format: int64
         waiting:
@@ -2677,7 +2708,7 @@ components:
           type: integer
           format: int64
         trouble:
-          description: The reason why takes give nothing new. Missing if nothing is wrong.
+          description: The reason why takes give nothing new, or a warning of a mistyped path or of retention. Missing if nothing is wrong.
           type: string
         consumer_count: {$ref: '#/components/schemas/Count'}
         consumers:
@@ -2781,6 +2812,15 @@ components:
         consumer: {$ref: '#/components/schemas/ConsumerName'}
         forget: {type: boolean, description: Also remove the name from the group's consumers. Its failed events stay pending.}
 
+    Postpone:
+      type: object
+      required: [consumer, ids, delay]
+      additionalProperties: false
+      properties:
+        consumer: {$ref: '#/components/schemas/ConsumerName'}
+        ids: {$ref: '#/components/schemas/EventIds'}
+        delay: {type: string, description: 'Time until the events are due, such as `30m`. At most `366d`.'}
+
     Extend:
       type: object
       required: [consumer, ids]
@@ -2845,6 +2885,7 @@ components:
             properties:
               id: {$ref: '#/components/schemas/EventId'}
               state: {type: string, enum: [held, delayed, due, dead, waiting, scheduled]}
+              key: {type: string, description: 'With `order_key`: the first 200 bytes of the key. Missing if the event has none, or isn''t read within 2 s.'}
               consumer: {type: string, description: The one that has got the event last.}
               deliveries: {$ref: '#/components/schemas/Count'}
               given: {type: integer, format: int64, description: 'Time of that delivery, Unix milliseconds.'}

@@ -362,6 +362,28 @@ export async function aWorkerAcknowledgesRetriesAndRejects({ appendAll, consume,
   same((await failureOf(verbs.show())).status, 404);
 }
 
+export async function aPostponementIsNoFailure({ appendAll, consume, group, Postponement }, stream, { direct }) {
+  const seen = [];
+  const last = signal();
+  await appendAll(stream, [0, 1, 2], direct);
+  const worker = consume(stream, 'g', event => {
+    seen.push([event.data, event.deliveries]);
+    if (seen.length === 2) throw new Postponement(0.5);
+    if (event.data !== 2) return;
+    last.fire();
+    throw new Postponement('366d');
+  }, { ...direct, max: 10, settings: { ordered: true, max_deliveries: 1 }, onFailed: () => seen.push('failed') });
+  await last;
+  await worker.close();
+
+  same(seen, [[0, 1], [1, 1], [1, 1], [2, 1]]);
+  const { acknowledged, scheduled, next_due_in_ms: dueInMs } = await group(stream, 'g', direct).show();
+  same([acknowledged, scheduled, Math.round(dueInMs / 86_400_000)], [2, 1, 366]);
+  for (const wrong of ['367d', 'soon', NaN, undefined]) {
+    same((await failureOf(Promise.resolve().then(() => new Postponement(wrong)))).message.includes('366d'), true);
+  }
+}
+
 export async function aSlowWorkerKeepsItsEventsAndGivesTheRestBack({ appendAll, consume, group }, stream, { direct }) {
   await appendAll(stream, numbers(2), direct);
   const working = signal();

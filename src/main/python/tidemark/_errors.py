@@ -1,5 +1,6 @@
 """The errors of calls, and how the server's problems map to them."""
 
+from datetime import timedelta
 from typing import Any, Literal
 
 from ._values import Appended, Gap
@@ -55,6 +56,17 @@ class GapError(TidemarkError):
 
 class Rejection(Exception):
     """Raised by a handler for an event that no retry can help. The event becomes a dead letter at once."""
+
+
+class Postponement(Exception):
+    """Raised by a handler to get its event again after so many seconds. The delivery doesn't count."""
+
+    def __init__(self, seconds: float | timedelta) -> None:
+        delay = seconds.total_seconds() if isinstance(seconds, timedelta) else float(seconds)
+        if not delay <= 366 * 86400:
+            raise ValueError(f"a postponement lasts at most 366 days, not {seconds!r} seconds")
+        self.seconds = max(0.0, delay)
+        super().__init__(self.seconds)
 
 
 _BY_KIND: dict[str | None, type[TidemarkError]] = {

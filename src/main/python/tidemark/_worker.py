@@ -12,7 +12,7 @@ from typing import TypedDict, TypeVar
 
 from ._callbacks import NotRun, check_handler
 from ._connection import Connection
-from ._errors import NotFound, Rejection, TidemarkError, closed_error, is_absent_stream
+from ._errors import NotFound, Postponement, Rejection, TidemarkError, closed_error, is_absent_stream
 from ._reader import LOOK_S, OnGap
 from ._runtime import POLL_S, Stop, Stopped, Watch, log
 from ._values import Event
@@ -29,6 +29,8 @@ LAPSED = (
     "event %s of %s wasn't extended within ack_wait, so another worker may have got it too;"
     " the server was unreachable, or a handler has blocked the event loop or the interpreter"
 )
+NOT_POSTPONED = "%s: this older server can't postpone, so %s is released for at most 7 days, and its delivery counts"
+RELEASE_MS_MAX = 7 * 86_400_000
 UNITS_S = {"ms": 0.001, "s": 1, "m": 60, "h": 3600, "d": 86400}
 
 # True within `consume`, and thus in its handlers, and in a signal handler that interrupts it.
@@ -239,8 +241,9 @@ class Worker:
 
     async def _fail(self, event: Event, failure: BaseException, give_up_rest: bool) -> None:
         self._note(event, failure, give_up_rest)
-        trace = None if isinstance(failure, Rejection) else failure
-        log.warning("event %s failed in %s: %s", event.id, self._label, failure, exc_info=trace)
+        if not isinstance(failure, Postponement):
+            trace = None if isinstance(failure, Rejection) else failure
+            log.warning("event %s failed in %s: %s", event.id, self._label, failure, exc_info=trace)
         await self._persist(self._report)
         await self._persist(self._extend)  # Finds out which events are still held.
 
@@ -248,6 +251,9 @@ class Worker:
         self._open.pop(event.id, None)
         if failure is None:
             self._done.add(event.id)
+        elif isinstance(failure, Postponement):
+            delay_ms = math.ceil(failure.seconds * 1000)
+            self._failed = "postpone", {"ids": [event.id], "delay_ms": delay_ms, "give_up_rest": give_up_rest}
         elif isinstance(failure, Rejection):
             self._failed = "reject", {"ids": [event.id], "reason": reason_of(str(failure))}
         else:
@@ -257,6 +263,8 @@ class Worker:
     async def _report(self) -> None:
         """Acknowledges first, because a release may return all other events too."""
         await self.acknowledge()
+        if self._failed and self._failed[0] == "postpone":
+            self._failed = await self._postpone(**self._failed[1])
         if self._failed:
             verb, fields = self._failed
             try:
@@ -264,10 +272,22 @@ class Worker:
             except TidemarkError as error:
                 if error.problem.get("parameter") not in ("reason", "rest_untried"):
                     raise
-                await self._post(verb, ids=fields["ids"])  # An older server.
+                older = {name: fields[name] for name in ("ids", "delay") if name in fields}
+                await self._post(verb, **older)
                 if fields.get("rest_untried"):
                     await self._release_held()
             self._failed = None
+
+    async def _postpone(self, ids: list[str], delay_ms: int, give_up_rest: bool) -> tuple[str, Json] | None:
+        """Returns the release that an older server needs instead."""
+        try:
+            await self._post("postpone", ids=ids, delay=f"{delay_ms}ms")
+        except TidemarkError as error:
+            if error.status != 409 and not (error.status == 404 and "a group has take" in str(error)):
+                raise
+            log.warning(NOT_POSTPONED, self._label, ids[0])
+            return "release", {"ids": ids, "delay": f"{min(delay_ms, RELEASE_MS_MAX)}ms", "rest_untried": give_up_rest}
+        return None
 
     async def acknowledge(self, watch: Watch | None = None) -> None:
         if ids := list(self._done):

@@ -9,7 +9,7 @@
  */
 
 export { append, appendAll, finish } from './client/append.js';
-export { Rejection } from './client/consume.js';
+export { Postponement, Rejection } from './client/consume.js';
 export { erase, eraseBefore } from './client/erase.js';
 export { followMany, tails } from './client/fleet.js';
 export { follow } from './client/follow.js';

@@ -46,6 +46,22 @@ def test_a_bad_event_costs_those_after_it_nothing(client, stream, api):
     assert api("/groups/g")["consumers"] == []
 
 
+def test_a_postponement_is_no_failure(client, stream, caplog):
+    seen = []
+
+    def handle(event):
+        seen.append((event.data, event.deliveries))
+        if len(seen) == 2:
+            raise tidemark.Postponement(0.0005)
+
+    client.append_all(stream, range(3), finish=True)
+    client.consume(stream, "g", handle, max=10, settings={"ordered": True, "max_deliveries": 1})
+    assert seen == [(0, 1), (1, 1), (1, 1), (2, 1)]
+    assert not caplog.records
+    with pytest.raises(ValueError, match="366 days"):
+        tidemark.Postponement(float("nan"))
+
+
 def test_an_interrupt_counts_only_the_event_under_way(client, stream, api):
     def handle(event):
         if event.data == 1:

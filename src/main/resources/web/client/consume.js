@@ -1,6 +1,6 @@
 // A worker of a consumer group.
 import { group } from './group.js';
-import { endOf, errorOf, isAbsence, tell } from './problems.js';
+import { endOf, errorOf, isAbsence, tell, unusable } from './problems.js';
 import { LOOK_MS, mayPass, pauseMs, sleep } from './retries.js';
 
 /** @import * as Api from '../../../../../packaging/npm/tidemark.js' */
@@ -14,11 +14,33 @@ const REASON_BYTES_MAX = 200;
 const LEAVE_MS = 2_000;
 /** Fields of a release that older servers refuse. */
 const NEWER_FIELDS = ['reason', 'untried', 'rest_untried'];
+/** @type {Record<string, number>} */
+const UNITS_MS = { ms: 1, s: 1_000, m: 60_000, h: 3_600_000, d: 86_400_000 };
 
 /** @typedef {{open: Api.Delivery[], done: string[]}} Held Events without an outcome, and the ids of those that are done, but not acknowledged. */
 
 /** Thrown by the handler of `consume` for an event that no further try can help. The event becomes a dead letter at once. */
 export class Rejection extends Error {}
+
+/** Thrown by the handler of `consume` for an event whose time hasn't come. This is no failure, and the delivery doesn't count. */
+export class Postponement extends Error {
+  /** @param {string | number} delay such as '30m', or milliseconds */
+  constructor(delay) {
+    const ms = typeof delay === 'number' ? Math.max(0, Math.ceil(delay)) : millisecondsOf(delay);
+    if (!(ms <= 366 * UNITS_MS.d)) throw unusable(`a postponement takes milliseconds or a time such as '30m', up to '366d', not '${delay}'`);
+    super(`postponed by ${ms} ms`);
+    this.delayMs = ms;
+  }
+}
+
+/**
+ * @param {string} duration
+ * @returns {number} infinite unless the text is a duration
+ */
+function millisecondsOf(duration) {
+  const [, amount = Infinity, unit = 'ms'] = /^(\d+)(ms|[smhd])$/.exec(duration) ?? [];
+  return Number(amount) * UNITS_MS[unit];
+}
 
 /**
  * @param {string} stream
@@ -106,6 +128,18 @@ export function startWorker(stream, name, consumer, onEvent, options, onState) {
   }
 
   /**
+   * @param {Api.Delivery} event
+   * @param {number} delayMs
+   */
+  async function postpone(event, delayMs) {
+    await verbs.postpone(consumer, [event.id], `${delayMs}ms`).catch(failure => {
+      if (failure.status !== 409 && !(failure.status === 404 && failure.message.includes('a group has take'))) throw failure;
+      console.warn(`this older server can't postpone, so ${event.id} of '${stream}' is released for at most 7 days, and its delivery counts`);
+      return release([event], `${Math.min(delayMs, 7 * UNITS_MS.d)}ms`, { restUntried: ordered || undefined });
+    });
+  }
+
+  /**
    * Only a take that doesn't wait carries acknowledgements, so that their answer comes at once.
    *
    * @param {boolean} idle
@@ -156,12 +190,13 @@ export function startWorker(stream, name, consumer, onEvent, options, onState) {
       drop();
       held.done.push(event.id);
     } catch (failure) {
-      tell(onFailed, event, failure);
+      if (!(failure instanceof Postponement)) tell(onFailed, event, failure);
       const reason = reasonOf(failure);
       // In an ordered group, a release makes all held events due. So those before it are acknowledged first, and those behind it dropped.
       report = async () => {
         await acknowledge(held);
         if (failure instanceof Rejection) await verbs.reject(consumer, [event.id], reason);
+        else if (failure instanceof Postponement) await postpone(event, failure.delayMs);
         else await release([event], undefined, { reason: reason || undefined, restUntried: ordered || undefined });
         drop();
         await extend(held);
@@ -191,8 +226,7 @@ export function startWorker(stream, name, consumer, onEvent, options, onState) {
       if (awaited && settings.after === 'latest') settings.after = 'earliest';
       return awaited || mayPass(failure);
     });
-    const [, amount = Infinity, unit = 'ms'] = /^(\d+)(ms|s|m|h)$/.exec(joined.settings.ack_wait) ?? [];
-    ackWaitMs = Number(amount) * ({ s: 1_000, m: 60_000, h: 3_600_000 }[unit] ?? 1);
+    ackWaitMs = millisecondsOf(joined.settings.ack_wait);
     ordered = joined.settings.ordered;
     /** @type {Promise<void> | undefined} */
     let keeping;

@@ -30,6 +30,7 @@ export function group(stream, name, options) {
       const { reason, untried, restUntried } = withoutNulls(how);
       return post('release', { consumer, ids, delay: delay ?? undefined, reason, untried, rest_untried: restUntried });
     },
+    postpone: (consumer, ids, delay) => post('postpone', { consumer, ids, delay }),
     leave: (consumer, how) => post('leave', { consumer, forget: how?.forget ?? undefined }, how?.signal),
     extend: (consumer, ids) => post('extend', { consumer, ids }),
     reject: (consumer, ids, reason) => post('reject', { consumer, ids, reason: reason ?? undefined }),

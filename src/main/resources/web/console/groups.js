@@ -13,7 +13,7 @@ import { axis } from './tide.js';
  * @typedef {{name: string, pending: number, idle_ms: number}} Consumer
  * @typedef {{stream: string, group: string, settings: Record<string, unknown>, position: string | null, first_pending: string | null, behind: number | null,
  *     behind_ms: number | null, pending: number, dead: number, missed: number, consumer_count: number, trouble?: string, waiting?: number,
- *     scheduled?: number}} Group
+ *     scheduled?: number, next_due_in_ms?: number | null}} Group
  * @typedef {{now: number, at: (ageMs: number) => number, lines: string, ticks: any[][]}} Scale
  */
 
@@ -60,7 +60,7 @@ export const figureHeads = () => ['Behind', 'Consumers', 'Pending', 'Dead', 'Mis
 export function figureCells(group) {
   return html`<td class="number" data-label="Behind">${lag(group)}</td>
     <td class="number" data-label="Consumers">${count(group.consumer_count)}</td>
-    <td class="number" data-label="Pending">${count(group.pending)}${group.waiting ? ` (${count(group.waiting)} waiting)` : ''}${group.scheduled ? ` (${count(group.scheduled)} scheduled)` : ''}</td>
+    <td class="number" data-label="Pending">${count(group.pending)}${group.waiting ? ` (${count(group.waiting)} waiting)` : ''}${group.scheduled ? ` (${count(group.scheduled)} scheduled, next in ${duration(group.next_due_in_ms ?? 0)})` : ''}</td>
     <td class="number ${group.dead > 0 ? 'trouble' : ''}" data-label="Dead">${count(group.dead)}</td>
     <td class="number ${group.missed > 0 ? 'trouble' : ''}" data-label="Missed">${count(group.missed)}</td>`;
 }

@@ -7,7 +7,7 @@ import { count } from './format.js';
 import { pager } from './pager.js';
 import { changed } from './place.js';
 
-/** @typedef {{id: string, consumer: string, deliveries: number, reason: string, last_failure?: string}} Letter */
+/** @typedef {{id: string, consumer: string, deliveries: number, reason: string, last_failure?: string, key?: string}} Letter */
 /** @typedef {{events: Letter[], next: string | null}} Page */
 
 const PAGE = 20;
@@ -192,10 +192,10 @@ export class DeadLetters {
       </thead>
       <tbody>
         ${shown.map(
-          ({ id, reason, last_failure: failure, consumer, deliveries }) => html`<tr>
+          ({ id, reason, last_failure: failure, key, consumer, deliveries }) => html`<tr>
             <th scope="row"><a href=${changed({ event: id, panel: '' })}><code>${id}</code></a></th>
             <td class="payload wide"><code>${this.#payloads.get(id)?.text}</code></td>
-            <td class="wide" data-label="Reason">${reason}${failure ? `; last failure: ${failure}` : ''}</td>
+            <td class="wide" data-label="Reason">${reason}${failure ? `; last failure: ${failure}` : ''}${key === undefined ? '' : `; key: ${key}`}</td>
             <td data-label="Last consumer">${consumer}</td>
             <td data-label="Deliveries">${count(deliveries)}</td>
             <td class="number wide">

@@ -40,6 +40,7 @@ final class GroupList {
                     group.dead(),
                     group.missed(),
                     (wide ? more(status) : keyRemark(status))
+                            + scheduleRemark(status)
                             + (group.trouble().isEmpty() ? "" : "  " + group.trouble())));
         }
         return table.toString();
@@ -66,6 +67,13 @@ final class GroupList {
                 .orElse("");
     }
 
+    private static String scheduleRemark(GroupStatus group) {
+        return group.scheduled() == 0
+                ? ""
+                : "  " + group.scheduled() + " scheduled, next in "
+                        + StreamList.age(group.nextDueInMs().orElse(0));
+    }
+
     static String eventsHeading(boolean wide) {
         return line("ID", "STATE", "DELIVERIES", "IDLE", "CONSUMER", "REASON", wide ? "LAST_FAILURE" : "");
     }
@@ -78,7 +86,9 @@ final class GroupList {
                 Long.toString(event.deliveries()),
                 StreamList.age(event.idleMs()),
                 event.consumer(),
-                event.reason(),
+                event.state().equals("scheduled")
+                        ? "due in " + StreamList.age(listed.dueInMs().orElse(0))
+                        : event.reason(),
                 wide ? listed.lastFailure() : "");
     }
 

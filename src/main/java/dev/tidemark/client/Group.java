@@ -44,9 +44,9 @@ public final class Group {
     /**
      * An event that was given out, and isn't acknowledged.
      *
-     * @param state {@code held}, {@code delayed}, {@code due}, {@code dead}, or {@code waiting} for an earlier event of its key
+     * @param state {@code held}, {@code delayed}, {@code due}, {@code dead}, {@code scheduled}, or {@code waiting} for an earlier event of its key
      * @param consumer the one that has got the event last
-     * @param reason for a dead letter: the consumer's words, {@code rejected} or {@code max_deliveries}; else empty
+     * @param reason for a dead letter: the consumer's words, {@code rejected}, {@code due_at} or {@code max_deliveries}; else empty
      */
     public record Pending(String id, String state, String consumer, long deliveries, long idleMs, String reason) {}
 
@@ -189,6 +189,14 @@ public final class Group {
     /** Gives back held events on which no work has begun. They are due at once, and their delivery doesn't count. */
     public Settled releaseUntried(String consumer, List<String> ids) {
         return settle("release", Map.of("consumer", consumer, "ids", ids, "untried", true));
+    }
+
+    /**
+     * Schedules held events for the end of the delay, which is at most 366 days. Their delivery doesn't count, and they take no place in
+     * {@code max_pending}. They keep their turn, so their key or their ordered group waits.
+     */
+    public Settled postpone(String consumer, List<String> ids, Duration delay) {
+        return settle("postpone", Map.of("consumer", consumer, "ids", ids, "delay", written(delay)));
     }
 
     /** Sends a release with these fields, and returns the response. */

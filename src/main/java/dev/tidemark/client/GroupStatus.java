@@ -7,11 +7,15 @@ import java.util.OptionalLong;
 public final class GroupStatus {
     private final GroupInfo info;
     private final long waiting;
+    private final long scheduled;
+    private final OptionalLong nextDueInMs;
     private final OptionalLong oldestPendingMs;
 
     GroupStatus(JsonFields fields) {
         info = GroupInfo.of(fields);
         waiting = fields.number("waiting", 0);
+        scheduled = fields.number("scheduled", 0);
+        nextDueInMs = GroupInfo.optional(fields, "next_due_in_ms");
         oldestPendingMs = GroupInfo.optional(fields, "oldest_pending_ms");
     }
 
@@ -23,6 +27,16 @@ public final class GroupStatus {
     /** The number of pending events that wait for an earlier one of their {@link GroupInfo#orderKey key}. */
     public long waiting() {
         return waiting;
+    }
+
+    /** The number of pending events that wait for the time of {@code due_at} or of a postponement. */
+    public long scheduled() {
+        return scheduled;
+    }
+
+    /** The time until the next scheduled event is due; empty if there is none. */
+    public OptionalLong nextDueInMs() {
+        return nextDueInMs;
     }
 
     /** The age of the oldest pending event; empty if the server doesn't report one. */

@@ -16,7 +16,7 @@ public interface Handler {
     /**
      * Works on one event, for as long as that takes. Returning acknowledges the event. An exception releases it, so that it comes again
      * after a growing delay. A {@link Rejection} makes it a dead letter at once. An event may come more than once. The exception's
-     * message is kept as the event's {@link PendingEvent#lastFailure}.
+     * message is kept as the event's {@link PendingEvent#lastFailure}. A {@link Postponement} schedules the event, and is no failure.
      */
     void handle(Event event) throws Exception;
 

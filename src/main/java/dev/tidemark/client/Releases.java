@@ -14,6 +14,8 @@ final class Releases {
     /** A server that hangs mustn't hold up the stop of a worker for long. */
     private static final Duration LEAVE_WITHIN = Duration.ofSeconds(5);
 
+    private static final Duration DELAY_MAX = Duration.ofDays(7);
+
     private final Group group;
     private final String consumer;
 
@@ -23,7 +25,7 @@ final class Releases {
     }
 
     /**
-     * Releases or rejects an event that the handler has failed on.
+     * Releases, rejects or postpones an event for which the handler has thrown.
      *
      * @param settings the group's
      * @param atOnce true to make the event due without a delay
@@ -35,7 +37,12 @@ final class Releases {
             return group.reject(consumer, id, rejection.reason()).count() > 0;
         }
         Map<String, Object> plain = new HashMap<>(Map.of("consumer", consumer, "ids", id));
-        if (atOnce) {
+        if (why instanceof Postponement postponement) {
+            if (postpone(id, postponement.delay())) {
+                return false;
+            }
+            plain.put("delay", Math.min(postponement.delay().toMillis(), DELAY_MAX.toMillis()) + "ms");
+        } else if (atOnce) {
             plain.put("delay", "0ms");
         }
         Map<String, Object> full = new HashMap<>(plain);
@@ -51,6 +58,24 @@ final class Releases {
             }
             return group.release(plain).number("count", 0) > 0
                     && Long.toString(event.deliveries()).equals(settings.get("max_deliveries"));
+        }
+    }
+
+    /** Returns false if the server, or a node of its cluster, is too old for that. */
+    private boolean postpone(List<String> ids, Duration delay) {
+        try {
+            var unused = group.postpone(consumer, ids, delay);
+            return true;
+        } catch (TidemarkException e) {
+            if (e.status() != 409 && !(e.status() == 404 && e.detail().contains("a group has take"))) {
+                throw e;
+            }
+            System.getLogger(Worker.class.getName())
+                    .log(
+                            System.Logger.Level.WARNING,
+                            "this older server can't postpone, so " + ids.get(0)
+                                    + " is released for at most 7 days, and its delivery counts");
+            return false;
         }
     }
 

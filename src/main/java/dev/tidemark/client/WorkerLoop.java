@@ -284,7 +284,9 @@ final class WorkerLoop {
             throw fatal;
         } catch (Exception why) {
             unreported = new Failure(event, why);
-            handler.failed(event, why);
+            if (!(why instanceof Postponement)) {
+                handler.failed(event, why);
+            }
             refuse(event, why);
             return;
         }

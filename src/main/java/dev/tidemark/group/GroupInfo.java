@@ -17,7 +17,7 @@ import org.jspecify.annotations.Nullable;
  * @param trouble why takes give nothing new, in words; empty if nothing is wrong
  * @param oldestPendingMs age of the lowest pending event; 0 if there is none, and null if that isn't known
  * @param waiting null unless the group has {@code order_key}
- * @param scheduled null unless the group has {@code due_at}
+ * @param scheduled null unless the group has {@code due_at} or scheduled events
  */
 public record GroupInfo(
         GroupId id,

@@ -31,7 +31,7 @@ public final class GroupLimits {
     /** Longest {@code ack_wait}, and longest delay of a release. */
     public static final long DELAY_MS_MAX = 7 * 86_400_000L;
 
-    /** Longest {@code delay} of a group. */
+    /** Longest {@code delay} of a group or a postponement. */
     public static final long GROUP_DELAY_MS_MAX = 366 * 86_400_000L;
 
     /** Most bytes of UTF-8 in the name of a group or consumer, and in the reason of a rejection. */

@@ -4,6 +4,7 @@ import dev.tidemark.runtime.Clock;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ConcurrentSkipListMap;
+import java.util.function.Predicate;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -30,10 +31,20 @@ public final class Notices {
 
     /** @param subject the thing that the text tells of; it has one warning at a time */
     public void warn(Object subject, String text, long lifetimeMs) {
+        put(subject, text, lifetimeMs, text::equals);
+    }
+
+    /** Warns of a state whose figures keep changing. The log gets a line only if the cause is new, which stands before the first semicolon. */
+    public void renew(Object subject, String text) {
+        String cause = text.substring(0, text.indexOf(';') + 1);
+        put(subject, text, STATE_MS, before -> before.startsWith(cause));
+    }
+
+    private void put(Object subject, String text, long lifetimeMs, Predicate<String> isSame) {
         String key = subject.toString();
         if (notices.containsKey(key) || current().size() < NOTICES_MAX) {
             Notice before = notices.put(key, new Notice(text, clock.monotonicNs() + lifetimeMs * 1_000_000));
-            if (before == null || !before.text.equals(text)) {
+            if (before == null || !isSame.test(before.text)) {
                 LOG.warn("{}: {}", key, text);
             }
         }

@@ -3,6 +3,7 @@ package dev.tidemark.group;
 import dev.tidemark.event.id.Generation;
 import dev.tidemark.event.id.Position;
 import java.util.List;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The answer to a {@link PendingQuery}.
@@ -17,6 +18,7 @@ public record PendingPage(Generation generation, List<Event> events, boolean mor
      * @param dueInMs time until the event is due; 0 if it is, and -1 if it never will be
      * @param reason why the event is dead: the consumer's words, {@code rejected} or {@code max_deliveries}; else empty
      * @param failure the last reason that came with a release; empty if none has
+     * @param key the beginning of its {@code order_key}; null if it has none, or if that wasn't read
      */
     public record Event(
             Position id,
@@ -27,5 +29,10 @@ public record PendingPage(Generation generation, List<Event> events, boolean mor
             long idleMs,
             long dueInMs,
             String reason,
-            String failure) {}
+            String failure,
+            @Nullable String key) {
+        public Event withKey(@Nullable String text) {
+            return new Event(id, state, consumer, deliveries, givenMs, idleMs, dueInMs, reason, failure, text);
+        }
+    }
 }

@@ -12,6 +12,7 @@ import org.jspecify.annotations.Nullable;
  * @param idleMsMin leaves out events that were given less long ago
  * @param limit at most {@link GroupLimits#KEPT_MAX}
  * @param withWaiting false leaves out the events in {@link State#WAITING} and {@link State#SCHEDULED}
+ * @param withKeys true to read the events' keys, in a group with {@code order_key}
  */
 public record PendingQuery(
         boolean dead,
@@ -20,7 +21,18 @@ public record PendingQuery(
         @Nullable String consumer,
         long idleMsMin,
         int limit,
-        boolean withWaiting) {
+        boolean withWaiting,
+        boolean withKeys) {
+    public PendingQuery(
+            boolean dead,
+            Position from,
+            Position through,
+            @Nullable String consumer,
+            long idleMsMin,
+            int limit,
+            boolean withWaiting) {
+        this(dead, from, through, consumer, idleMsMin, limit, withWaiting, false);
+    }
 
     /** A request for events that have been delivered. */
     public PendingQuery(

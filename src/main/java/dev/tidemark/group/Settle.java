@@ -10,7 +10,7 @@ import org.jspecify.annotations.Nullable;
  *
  * @param consumer may be empty unless the verb is only for the holder
  * @param ids null stands for all dead events, and only goes with {@link Verb#RETRY}
- * @param delayMs for a release; null for a delay that grows with each delivery
+ * @param delayMs for a release or a postponement; null gives a release a delay that grows with each delivery
  * @param reason for a rejection, or the failure behind a release; may be empty
  * @param untried for a release: true if no handler has got the events, so that their delivery doesn't count
  * @param rest for a release
@@ -49,7 +49,13 @@ public record Settle(
         /** Makes events dead. Holder only. */
         REJECT,
         /** Makes dead events due, with a count of 0. */
-        RETRY
+        RETRY,
+        /** Schedules events for the end of a delay. Their delivery doesn't count, and they keep their turn. Holder only. */
+        POSTPONE;
+
+        public long delayMsMax() {
+            return this == POSTPONE ? GroupLimits.GROUP_DELAY_MS_MAX : GroupLimits.DELAY_MS_MAX;
+        }
     }
 
     /** @throws Problem bad request naming the parameter */
@@ -64,7 +70,9 @@ public record Settle(
             throw Problem.badParameter("ids", "ids is missing; only a retry may leave it out");
         }
         if (delayMs != null) {
-            GroupLimits.checkRange("delay", delayMs, 0, GroupLimits.DELAY_MS_MAX, " ms");
+            GroupLimits.checkRange("delay", delayMs, 0, verb.delayMsMax(), " ms");
+        } else if (verb == Verb.POSTPONE) {
+            throw Problem.badParameter("delay", "delay is missing: the time until the events are due, such as 30m");
         }
         if (!GroupLimits.isPlain(reason)) {
             throw Problem.badParameter(

@@ -3,6 +3,7 @@ package dev.tidemark.group;
 import dev.tidemark.event.id.Gap;
 import dev.tidemark.event.id.Position;
 import dev.tidemark.event.id.StreamId;
+import dev.tidemark.event.settings.StreamSettings;
 import dev.tidemark.read.Reads;
 import io.vertx.core.Future;
 import org.jspecify.annotations.Nullable;
@@ -11,6 +12,8 @@ import org.jspecify.annotations.Nullable;
 public interface Source {
 
     StreamId id();
+
+    StreamSettings settings();
 
     /** False once the stream is deleted, or another one has its name. */
     boolean exists();

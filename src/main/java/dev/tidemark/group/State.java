@@ -13,7 +13,7 @@ public enum State {
     DEAD,
     /** In a group with {@code order_key}: it has never been delivered. */
     WAITING,
-    /** In a group with {@code due_at}: it waits for its time, or then for a place in {@code max_pending}. */
+    /** It waits for the time of {@code due_at} or of a postponement, and then for a place in {@code max_pending}. */
     SCHEDULED;
 
     public String text() {

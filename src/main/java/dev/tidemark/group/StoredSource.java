@@ -6,6 +6,7 @@ import dev.tidemark.event.id.Gap;
 import dev.tidemark.event.id.Position;
 import dev.tidemark.event.id.StreamId;
 import dev.tidemark.event.settings.Membership;
+import dev.tidemark.event.settings.StreamSettings;
 import dev.tidemark.read.PositionRange;
 import dev.tidemark.read.ReadRequest;
 import dev.tidemark.read.Reads;
@@ -45,6 +46,11 @@ public final class StoredSource implements Source {
     @Override
     public StreamId id() {
         return stream.id();
+    }
+
+    @Override
+    public StreamSettings settings() {
+        return stream.settings();
     }
 
     @Override

@@ -290,7 +290,7 @@ final class Routes {
         }
         var unused = exchange.target.stream();
         String verbs = path.contains("/groups/")
-                ? "; a group has take, ack, release, extend, reject, retry, move, pending and subscribe"
+                ? "; a group has take, ack, release, postpone, extend, reject, retry, move, pending and subscribe"
                 : "";
         throw Problem.notFound(
                 nothing + verbs + "; a '/' in a stream's name is written %2F, and a proxy must not decode that");

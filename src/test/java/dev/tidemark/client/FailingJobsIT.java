@@ -125,7 +125,34 @@ class FailingJobsIT {
         String row = Command.against(SERVER.url(), "groups", "list", "keyed", "--wide")
                 .lines()
                 .get(1);
-        assertTrue(row.matches(".* \\d+s +2  @.account"), row);
+        assertTrue(row.matches(".* \\d+s +2  @.account  the last 3 events have no key .*"), row);
+    }
+
+    @Test
+    void aPostponementIsNoFailureAndKeepsTheOrder() {
+        GroupCaller group = filled("postponed", 3, "{'ordered':true,'max_deliveries':1}");
+        Handler handler = new Handler() {
+            @Override
+            public void handle(Event event) {
+                seen.add(event.text() + "/" + event.deliveries());
+                if (seen.size() == 2 || seen.size() == 4) {
+                    throw new Postponement(seen.size() == 2 ? Duration.ofMillis(5) : Duration.ofHours(36));
+                }
+            }
+
+            @Override
+            public void failed(Event event, Exception why) {
+                seen.add("failed");
+            }
+        };
+        try (Worker worker = tidemark.consume("postponed", "g", BATCH, handler)) {
+            group.await(shown -> shown.getInteger("acknowledged") == 2 && shown.getInteger("scheduled") == 1);
+            assertFalse(worker.done().isDone());
+        }
+        assertEquals(List.of("0/1", "1/1", "1/1", "2/1"), seen);
+        String table =
+                Command.against(SERVER.url(), "groups", "list", "postponed").text();
+        assertTrue(table.matches("(?s).* 1 scheduled, next in (1d|35h)\n"), table);
     }
 
     @Nested
@@ -148,6 +175,16 @@ class FailingJobsIT {
                     Command.run(words("typo", "--shield", "--", script.toString()))
                             .exit());
             assertEquals(List.of(0, 3, 0), group.counts());
+        }
+
+        @Test
+        void aMistypedPathIsReportedAndExitCode75FailsWithoutItsOption() {
+            filled("mistyped", 1, "{'due_at':'@.sendat','max_deliveries':1}");
+            String notes = Command.run(words("mistyped", "--", "sh", "-c", "exit 75"))
+                    .succeeded()
+                    .err();
+            assertTrue(notes.contains("no time at the path of due_at, @.sendat"), notes);
+            assertEquals(List.of("exit code 75"), lastFailures("mistyped"));
         }
 
         @Test

@@ -81,6 +81,7 @@ class JavaScriptIT {
             "settingsAreReadChangedAndReset");
     private static final List<String> OF_GROUPS = List.of(
             "aWorkerAcknowledgesRetriesAndRejects",
+            "aPostponementIsNoFailure",
             "workersEndWithTheirStream",
             "aSlowWorkerKeepsItsEventsAndGivesTheRestBack",
             "aWorkerRefusesMisplacedOptionsAndTellsWhyItEnds",

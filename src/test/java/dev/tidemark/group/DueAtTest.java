@@ -8,9 +8,11 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import dev.tidemark.event.StoredFormat;
 import dev.tidemark.event.id.Position;
 import dev.tidemark.event.id.Problem;
+import dev.tidemark.event.settings.StreamSettings;
 import dev.tidemark.group.Settle.Verb;
 import java.util.List;
 import java.util.stream.IntStream;
+import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -18,6 +20,11 @@ import org.junit.jupiter.params.provider.CsvSource;
 /** The rules of a group with {@code due_at}. */
 class DueAtTest extends OneGroup {
     private static final long FAR_MS = 2_208_988_800_000L;
+
+    @BeforeEach
+    void keepAllEvents() {
+        world.settings = StreamSettings.DEFAULT;
+    }
 
     private void jobs(Object... times) {
         for (Object time : times) {
@@ -67,6 +74,16 @@ class DueAtTest extends OneGroup {
         settle(Verb.ACK, "x", 3);
         assertEquals("2x1", take("x", 9));
         assertEquals(0, show().mismatches());
+    }
+
+    @Test
+    void jobsThatNoTakeHasPassedAreBehindOnlyOnceTheyAreDue() {
+        jobs(FAR_MS, world.wallMs() + 3_600_000, FAR_MS);
+        create("due_at", "@.at");
+        elapse(3_000_000);
+        assertEquals(1, show().behindMs());
+        elapse(605_000);
+        assertEquals(5_000, show().behindMs());
     }
 
     @Test

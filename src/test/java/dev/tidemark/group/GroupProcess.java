@@ -56,9 +56,13 @@ final class GroupProcess implements GroupStore, JournalLog, EventLoop {
                 Reads.class.getClassLoader(),
                 new Class<?>[] {Reads.class},
                 (proxy, method, arguments) -> ((Future<?>) method.invoke(real, arguments))
-                        .map(scan -> (Reads.Scan) (eventsMax, bytesMax) -> ((Reads.Scan) scan)
-                                .next(random.nextBoolean() ? eventsMax : 1 + random.nextInt(eventsMax) % 8, bytesMax)
-                                .map(this::mutated)));
+                        .map(scan -> scan instanceof Reads.Glance
+                                ? scan
+                                : (Reads.Scan) (eventsMax, bytesMax) -> ((Reads.Scan) scan)
+                                        .next(
+                                                random.nextBoolean() ? eventsMax : 1 + random.nextInt(eventsMax) % 8,
+                                                bytesMax)
+                                        .map(this::mutated)));
     }
 
     private ReadPage mutated(ReadPage page) {

@@ -14,6 +14,7 @@ import dev.tidemark.runtime.MemoryUse;
 import io.vertx.core.Future;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
+import java.util.EnumSet;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
@@ -36,6 +37,8 @@ import java.util.stream.IntStream;
 final class GroupSimulation {
 
     private static final List<String> CONSUMERS = List.of("a", "b", "c");
+
+    private static final List<Settle.Verb> VERBS = List.copyOf(EnumSet.complementOf(EnumSet.of(Settle.Verb.POSTPONE)));
 
     final List<String> trace = new ArrayList<>();
     private final Random random;
@@ -149,7 +152,7 @@ final class GroupSimulation {
             case 0, 1, 2 -> append();
             case 3, 4, 5, 6, 7, 8 -> take(group, pick(CONSUMERS));
             case 9, 10, 11 -> settle(group, Settle.Verb.ACK);
-            case 12 -> settle(group, pick(List.of(Settle.Verb.values())));
+            case 12 -> settle(group, pick(VERBS));
             case 13 -> claim(group);
             case 14, 15, 16 -> world.elapse(random.nextInt(pick(List.of(20, 20, 300, 3_000, 40_000))));
             case 17, 18 -> stream();

@@ -92,6 +92,15 @@ abstract class OneGroup {
         return now(groups.show(id));
     }
 
+    void assertTrouble(String part) {
+        assertTrue(show().trouble().contains(part), show()::trouble);
+    }
+
+    void assertWarning(String part) {
+        String all = process.groups.warnings().toString();
+        assertTrue(all.contains(part), all);
+    }
+
     void elapse(long ms) {
         world.elapse(ms).drain();
     }

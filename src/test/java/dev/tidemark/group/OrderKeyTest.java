@@ -40,7 +40,7 @@ class OrderKeyTest extends OneGroup {
         assertEquals("5x1", take("y", 9));
         assertEquals(List.of(5L, 2L, 0L), List.of(show().pending(), show().waitingCount(), show().mismatches()));
         assertEquals(
-                new PendingPage.Event(world.position(2), State.WAITING, "", 0, 0, 0, -1, "", ""),
+                new PendingPage.Event(world.position(2), State.WAITING, "", 0, 0, 0, -1, "", "", null),
                 pending(false).get(1));
         assertEquals(2, settle(Verb.ACK, "x", 1, 2));
         assertEquals("4x1", take("y", 9));

@@ -3,20 +3,19 @@ package dev.tidemark.group;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
-import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.tidemark.event.StoredFormat;
+import dev.tidemark.event.id.Position;
 import dev.tidemark.event.id.Problem;
 import dev.tidemark.group.Settle.Verb;
 import dev.tidemark.runtime.MemoryUse;
 import io.vertx.core.Future;
+import java.util.List;
+import java.util.stream.Collectors;
 import org.junit.jupiter.api.Test;
 
 /** The settings {@code delay} and {@code max_waiting}, and what a group says when waiting jobs block it. */
 class WaitingJobsTest extends OneGroup {
-    private void assertTrouble(String part) {
-        assertTrue(show().trouble().contains(part), show()::trouble);
-    }
 
     @Test
     void aFailingKeyHoldsUpNoOther() {
@@ -24,7 +23,9 @@ class WaitingJobsTest extends OneGroup {
         create("order_key", "@.key");
         assertEquals("1x1", take("x", 9));
         settle(Verb.RELEASE, "x", 1);
-        assertTrouble("set max_waiting");
+        assertWarning("set max_waiting");
+        assertFalse(process.groups.warnings().toString().contains("'a'"));
+        assertTrouble("of the key 'a'");
         create("max_waiting", 5_000);
         assertEquals(StoredFormat.WAITING_JOBS, journal.format);
         assertEquals("", take("x", 9));
@@ -67,6 +68,9 @@ class WaitingJobsTest extends OneGroup {
         assertEquals("", show().trouble());
         append("c");
         assertTrouble("due in 30m; raise max_pending");
+        assertWarning("due in 30m");
+        create("max_pending", 3);
+        assertEquals(List.of(), process.groups.warnings());
     }
 
     @Test
@@ -92,6 +96,22 @@ class WaitingJobsTest extends OneGroup {
         assertFalse(take.isComplete());
         create("delay", null);
         assertEquals("2x1", text(now(take)));
+    }
+
+    @Test
+    void listsShowKeysAndTheFirstEventShowsAWrongPath() {
+        world.append(1);
+        create("order_key", "@.key");
+        assertEquals("1x1", take("x", 9));
+        assertTrouble("the last event has no key at the path of order_key, @.key");
+        append("ab".repeat(150));
+        assertEquals("2x1 3x1", take("x", 9));
+        PendingQuery all = new PendingQuery(false, Position.ZERO, Position.MAX, null, 0, 999, true, true);
+        assertEquals(
+                "null" + "ab".repeat(150),
+                now(groups.pending(id, all)).events().stream()
+                        .map(PendingPage.Event::key)
+                        .collect(Collectors.joining()));
     }
 
     @Test

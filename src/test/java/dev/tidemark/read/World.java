@@ -101,6 +101,8 @@ public final class World implements LiveStream, Workers, EventLoop, Clock, Strea
     /** The stream that readers find. A test may put one of its own here. */
     public LiveStream found = this;
 
+    public StreamSettings settings = PRUNED;
+
     public boolean redisAway;
     public boolean archiveAway;
     boolean deleted;
@@ -479,6 +481,11 @@ public final class World implements LiveStream, Workers, EventLoop, Clock, Strea
         return this;
     }
 
+    /** Sets the wall clock, while no time passes. */
+    public void stepClock(long byMs) {
+        wallMs += byMs;
+    }
+
     @Override
     public void post(Runnable task) {
         loopTasks.add(task);
@@ -558,7 +565,7 @@ public final class World implements LiveStream, Workers, EventLoop, Clock, Strea
 
     @Override
     public StreamSettings settings() {
-        return PRUNED;
+        return settings;
     }
 
     @Override

@@ -4,6 +4,8 @@ import dev.tidemark.cli.terminal.Arguments;
 import dev.tidemark.cli.terminal.CommandFailure;
 import dev.tidemark.cli.terminal.Terminal;
 import dev.tidemark.client.Consume;
+import dev.tidemark.client.Postponement;
+import dev.tidemark.event.settings.Units;
 import java.time.Duration;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -87,6 +89,13 @@ public final class ConsumeCommand extends StreamCommand {
                     "End COMMAND and its children after this time, such as 5m. The delivery fails (default: no limit).")
     private @Nullable Duration timeout;
 
+    @Option(
+            names = "--postpone",
+            paramLabel = "TIME",
+            description = "Let exit code " + ConsumeRun.POSTPONES
+                    + " postpone the event by this time, such as 30m. The delivery doesn't count.")
+    private @Nullable String postpone;
+
     @Mixin
     private WaitLimit waitLimit = new WaitLimit();
 
@@ -113,8 +122,23 @@ public final class ConsumeCommand extends StreamCommand {
                                 .build(),
                         terminal,
                         new EventPrinter(terminal, output),
-                        command.isEmpty() ? null : new JobCommand(command, shield, lineEnd))
+                        command.isEmpty() ? null : new JobCommand(command, shield, lineEnd),
+                        postponement())
                 .run(Arguments.stream(stream), Arguments.group(group), options());
+    }
+
+    private @Nullable Postponement postponement() {
+        if (postpone == null) {
+            return null;
+        }
+        if (command.isEmpty()) {
+            throw CommandFailure.usage("--postpone needs a command after --");
+        }
+        try {
+            return new Postponement(Duration.ofMillis(Units.parseDurationMs(postpone)));
+        } catch (IllegalArgumentException e) {
+            throw CommandFailure.usage("--postpone: " + e.getMessage());
+        }
     }
 
     private boolean isCommandBehindDashes(CommandSpec parsed) {

@@ -8,6 +8,7 @@ import dev.tidemark.client.Event;
 import dev.tidemark.client.Gap;
 import dev.tidemark.client.Handler;
 import dev.tidemark.client.NotTried;
+import dev.tidemark.client.Postponement;
 import dev.tidemark.client.Rejection;
 import dev.tidemark.client.TidemarkClient;
 import dev.tidemark.client.TidemarkException;
@@ -25,18 +26,28 @@ final class ConsumeRun implements Handler {
     /** The exit code with which a command makes a dead letter: {@code EX_DATAERR} of sysexits.h. */
     static final int REJECTS = 65;
 
+    /** The exit code that postpones, with {@code --postpone}: {@code EX_TEMPFAIL}. */
+    static final int POSTPONES = 75;
+
     private static final String TIDEMARKS = "urn:tidemark:problem:";
 
     private final TidemarkClient server;
     private final Terminal terminal;
     private final EventPrinter printer;
     private final @Nullable JobCommand command;
+    private final @Nullable Postponement postponement;
 
     private boolean everAnswered;
     private boolean lossNoted;
 
     /** @param command null to print the events */
-    ConsumeRun(TidemarkClient server, Terminal terminal, EventPrinter printer, @Nullable JobCommand command) {
+    ConsumeRun(
+            TidemarkClient server,
+            Terminal terminal,
+            EventPrinter printer,
+            @Nullable JobCommand command,
+            @Nullable Postponement postponement) {
+        this.postponement = postponement;
         this.server = server;
         this.terminal = terminal;
         this.printer = printer;
@@ -48,13 +59,19 @@ final class ConsumeRun implements Handler {
         Worker worker = server.consume(stream, group, options, this);
         Thread atStop = new Thread(worker::close, "stopped");
         Runtime.getRuntime().addShutdownHook(atStop);
-        try {
+        try (TroubleWatch watch = new TroubleWatch(server.group(stream, group), this::note)) {
+            watch.start();
             worker.done().join();
+            watch.look();
         } catch (CompletionException e) {
             throw e.getCause() instanceof TidemarkException end ? failure(end) : e;
         } finally {
             StopSignal.remove(atStop);
         }
+    }
+
+    private synchronized void note(String text) {
+        terminal.note(text);
     }
 
     private RuntimeException failure(TidemarkException end) {
@@ -77,6 +94,9 @@ final class ConsumeRun implements Handler {
         }
         if (exitCode == REJECTS) {
             throw new Rejection("exit code " + exitCode);
+        }
+        if (exitCode == POSTPONES && postponement != null) {
+            throw postponement;
         }
         if (exitCode != 0) {
             throw new IOException("exit code " + exitCode);

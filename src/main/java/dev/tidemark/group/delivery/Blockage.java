@@ -1,42 +1,113 @@
 package dev.tidemark.group.delivery;
 
+import dev.tidemark.event.id.Position;
+import dev.tidemark.event.id.Problem;
 import dev.tidemark.event.settings.Units;
 import dev.tidemark.group.GroupLimits;
+import dev.tidemark.group.Tally;
+import java.util.Map;
+import java.util.Objects;
+import java.util.stream.Collectors;
+import java.util.stream.LongStream;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
 /** Tells why waiting events hold up a group, and which setting helps. */
 final class Blockage {
-    /** Fewer events without a key are no sign of a mistyped path. */
+    /** Fewer events without a key are no sign of a mistyped path, unless the group never had others. */
     private static final int KEYLESS_MIN = 10;
 
     private Blockage() {}
 
-    /**
-     * The reason in words; empty if there is none.
-     *
-     * @param hasMore true if the stream has events above the group's position
-     */
-    static String of(Ledger ledger, Group group, boolean hasMore) {
-        String queue = longQueue(ledger, group);
-        String limit = queue.isEmpty() && hasMore ? delays(ledger, group) : queue;
-        if (group.hasSeenKey || group.keyless < KEYLESS_MIN) {
-            return limit;
-        }
-        String lack = group.keys == null
-                ? "no time at the path of due_at, so they are due at once;"
-                : "no key at the path of order_key, so they go one at a time;";
-        return "the last " + group.keyless + " events have " + lack + " if the path is wrong, create another group"
-                + (limit.isEmpty() ? "" : "; " + limit);
+    static String join(String... texts) {
+        return Stream.of(texts).filter(text -> !text.isEmpty()).collect(Collectors.joining("; "));
     }
 
-    private static String longQueue(Ledger ledger, Group group) {
-        KeyQueues keys = group.keys;
-        if (keys == null || keys.waiting() == 0 || group.roomToPass() > 0 || group.roomForKeys() <= 0) {
+    /** False if no warning can apply. Cheap. */
+    static boolean isPossible(Group group) {
+        return !group.scheduled.isEmpty()
+                || group.settings.delayMs() > 0
+                || isMostlyDelayed(group)
+                || isFullOfWaiting(group);
+    }
+
+    /**
+     * The limit that keeps events behind, in words; empty if there is none.
+     *
+     * @param hasMore true if the stream has events above the group's position
+     * @param keys may have the key of the {@link #blockingQueue}
+     */
+    static String of(Ledger ledger, Group group, boolean hasMore, Map<Position, String> keys) {
+        KeyQueues.Backlog queue = blockingQueue(group);
+        String full = fullness(ledger, group);
+        if (queue == null) {
+            return full.isEmpty() && hasMore ? delays(ledger, group) : full;
+        }
+        String key = keys.get(queue.first());
+        Kept first = Objects.requireNonNull(group.pending.get(queue.first()));
+        String longest = "the longest queue has " + queue.events() + " events, and begins with "
+                + ledger.source.id().generation().idText(first.id)
+                + (key == null ? "" : " of the key '" + Problem.quote(key) + "'")
+                + (first.isScheduled() ? ", which is " + dueIn(ledger, group, first) : "");
+        return full.isEmpty() ? longQueue(group, longest) : join(full, longest);
+    }
+
+    /** The reason why the group can keep no more events; empty if it can. */
+    static String fullness(Ledger ledger, Group group) {
+        if (group.roomToKeep() > 0) {
             return "";
         }
-        KeyQueues.Backlog longest = keys.longest();
-        if (longest.events() < 2) {
+        return "takes give nothing new, because "
+                + (group.keptCount() >= GroupLimits.KEPT_MAX
+                        ? "the group has " + GroupLimits.KEPT_MAX
+                        : "all groups of the server have nearly " + GroupLimits.PROCESS_KEPT_MAX)
+                + " pending and dead events; "
+                + (group.scheduled.isEmpty()
+                        ? "acknowledge some, or retry the dead ones"
+                        : scheduled(ledger, group) + "; acknowledge some, or use delay or several streams");
+    }
+
+    /** Empty unless all events lack the path of {@code order_key} or {@code due_at}. */
+    static String wrongPath(Group group) {
+        Tally tally = group.tally;
+        long all = tally.passed() - tally.filtered() - tally.missed();
+        if (group.hasSeenKey || group.keyless < Math.max(1, Math.min(KEYLESS_MIN, all))) {
             return "";
         }
+        String lack = group.keys == null
+                ? "no time at the path of due_at, " + group.settings.dueAt() + ", so nothing is scheduled"
+                : "no key at the path of order_key, " + group.settings.orderKey() + ", so events go one at a time";
+        return "the last " + (group.keyless == 1 ? "event has " : group.keyless + " events have ")
+                + Problem.visible(lack) + "; if the path is wrong, create another group";
+    }
+
+    /** Empty unless other events of an ordered group wait for a postponed one. */
+    static String postponedTurn(Ledger ledger, Group group, boolean hasMore) {
+        Kept awaited = group.awaited();
+        return awaited == null || (!hasMore && group.pending.higherKey(awaited.id) == null)
+                ? ""
+                : "later events wait for a postponed one, because the group is ordered; "
+                        + ledger.source.id().generation().idText(awaited.id) + " is " + dueIn(ledger, group, awaited)
+                        + "; with order_key, only its key would wait";
+    }
+
+    /** The longest queue, if waiting events fill a limit; else null. */
+    static KeyQueues.@Nullable Backlog blockingQueue(Group group) {
+        KeyQueues.Backlog longest = group.keys != null && isFullOfWaiting(group) ? group.keys.longest() : null;
+        return longest == null || longest.events() < 2 ? null : longest;
+    }
+
+    private static boolean isFullOfWaiting(Group group) {
+        return group.keys != null
+                && group.keys.waiting() > 0
+                && (group.roomToKeep() == 0 || (group.roomToPass() == 0 && group.roomForKeys() > 0));
+    }
+
+    private static boolean isMostlyDelayed(Group group) {
+        return 2 * group.delayed.size() >= group.settings.pendingMax();
+    }
+
+    private static String longQueue(Group group, String longest) {
         String limit = "max_waiting";
         String advice = "raise max_waiting";
         if (group.settings.waitingMax() == 0) {
@@ -47,26 +118,39 @@ final class Blockage {
                     + " pending and dead events, above which max_waiting doesn't count";
             advice = "raise max_pending";
         }
-        return "no new keys are delivered, because waiting events fill " + limit + "; the longest queue has "
-                + longest.events() + " events, and begins with "
-                + ledger.source.id().generation().idText(longest.first())
-                + "; acknowledge or reject that event, or " + advice;
+        return "no new keys are delivered, because waiting events fill " + limit + "; " + longest + "; " + advice
+                + "; if that event is stuck, acknowledge or reject it";
     }
 
     private static String delays(Ledger ledger, Group group) {
         if (!group.scheduled.isEmpty() && group.roomToSchedule() == 0) {
             return "no new events are delivered, because the server has used three quarters of its room for "
                     + GroupLimits.PROCESS_KEPT_MAX
-                    + " pending and dead events, so scheduled ones count for max_pending; raise max_pending, or use delay";
+                    + " pending and dead events, so scheduled ones count for max_pending; " + scheduled(ledger, group)
+                    + "; raise max_pending, or use delay";
         }
-        int max = group.settings.pendingMax();
+
         boolean isFull = group.keys == null ? group.roomToWake() == 0 : group.roomToPass() == 0;
-        if (!isFull || group.settings.ordered() || 2 * group.delayed.size() < max) {
+        if (!isFull || !isMostlyDelayed(group)) {
             return "";
         }
-        long seconds = Math.max(1, (group.delayed.first().atMs - ledger.ports.nowMs() + 999) / 1_000);
-        return "no new events are delivered, because max_pending is full, with " + group.delayed.size()
-                + " delayed; the next is due in " + Units.formatDuration(seconds * 1_000)
-                + "; raise max_pending, or schedule jobs with due_at or delay";
+        return "no new events are delivered, because max_pending is full; " + group.delayed.size()
+                + " are delayed, and the next is " + dueIn(ledger, group, group.delayed.first())
+                + "; raise max_pending, or schedule jobs with postpone, due_at or delay";
+    }
+
+    private static String scheduled(Ledger ledger, Group group) {
+        return group.scheduled.size() + " are scheduled, and the next is "
+                + dueIn(ledger, group, group.scheduled.first());
+    }
+
+    /** Rounds up to a unit that is easy to read. */
+    private static String dueIn(Ledger ledger, Group group, Kept kept) {
+        long ms = Math.max(1, group.dueAtMs(kept) - ledger.ports.nowMs());
+        long unitMs = LongStream.of(86_400_000, 3_600_000, 60_000)
+                .filter(unit -> ms >= 5 * unit)
+                .findFirst()
+                .orElse(1_000);
+        return "due in " + Units.formatDuration((ms + unitMs - 1) / unitMs * unitMs);
     }
 }

@@ -7,7 +7,6 @@ import dev.tidemark.event.id.Position;
 import dev.tidemark.event.settings.Units;
 import dev.tidemark.group.Claim;
 import dev.tidemark.group.Claimed;
-import dev.tidemark.group.State;
 import dev.tidemark.group.journal.Mark;
 import dev.tidemark.runtime.Lease;
 import io.vertx.core.Future;
@@ -98,7 +97,7 @@ final class Claims {
                         && !group.keeps(id)
                         && group.roomToKeep() > 0
                         && !id.equals(ledger.source.finish())
-                : kept.mark.state() != State.SCHEDULED && qualifies(kept);
+                : qualifies(kept);
     }
 
     private boolean qualifies(Kept kept) {

@@ -37,7 +37,7 @@ final class DueSearch implements Search {
         Step step = new Step(Offer.of(group, take), take);
         if (step.wantsMore() && feed.hasNews()) {
             Feed.Passed passed = feed.takeWhile(step, group.settings.stopsAtGap() || take.max() == 0);
-            verbs.pass(passed, new Change.Hold(Mark.SCHEDULED, step.ids, step.times), false);
+            verbs.pass(passed, new Change.Hold(Mark.SCHEDULED, step.ids, List.of(), step.times), false);
             verbs.wake();
             gaps.addAll(passed.gaps);
         }
@@ -74,12 +74,7 @@ final class DueSearch implements Search {
                 return false;
             }
             Position id = chunk.position(index);
-            String value = path.value(
-                    chunk.type(index),
-                    chunk.slab(),
-                    chunk.payloadStart(index),
-                    chunk.payloadLength(index),
-                    DueTime.BYTES_MAX);
+            String value = DueTime.written(path, chunk, index);
             group.keyless += value == null ? 1 : 0;
             group.hasSeenKey |= value != null;
             long dueMs = DueTime.of(value);

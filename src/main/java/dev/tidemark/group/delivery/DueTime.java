@@ -1,5 +1,7 @@
 package dev.tidemark.group.delivery;
 
+import dev.tidemark.event.chunk.Chunk;
+import dev.tidemark.event.filter.KeyPath;
 import dev.tidemark.event.id.Problem;
 import dev.tidemark.event.time.TimeText;
 import java.time.Instant;
@@ -10,7 +12,7 @@ import org.jspecify.annotations.Nullable;
 /** Reads the value at {@code due_at} as Unix milliseconds. A negative result stands for a fault; journals store it too. */
 final class DueTime {
     /** A value of this size is no time. */
-    static final int BYTES_MAX = 128;
+    private static final int BYTES_MAX = 128;
 
     private static final long NO_TIME = -1;
     private static final long NO_ZONE = -2;
@@ -20,6 +22,12 @@ final class DueTime {
     private static final Pattern SMALL_NUMBER = Pattern.compile("-\\d+|\\d{1,9}");
 
     private DueTime() {}
+
+    /** The value in an event; null if it has none. */
+    static @Nullable String written(KeyPath path, Chunk chunk, int index) {
+        return path.value(
+                chunk.type(index), chunk.slab(), chunk.payloadStart(index), chunk.payloadLength(index), BYTES_MAX);
+    }
 
     static long of(@Nullable String value) {
         if (value == null || NOW.matcher(value).matches()) {

@@ -45,6 +45,7 @@ final class Fetch {
     private final @Nullable Lease room;
 
     private long bytesLeft;
+    private boolean quiet;
 
     private Fetch(Ledger ledger, Collection<Position> ids, long bytesMax, @Nullable Lease room) {
         source = ledger.source;
@@ -63,6 +64,13 @@ final class Fetch {
      */
     static Future<Fetch> of(Ledger ledger, Collection<Position> ids, long bytesMax, Lease room) {
         return new Fetch(ledger, ids, bytesMax, room).run();
+    }
+
+    /** The same for a page of events. An idle stream stays idle. */
+    static Future<Fetch> quietly(Ledger ledger, Collection<Position> ids, Lease room) {
+        Fetch fetch = new Fetch(ledger, ids, Feed.PAGE_BYTES, room);
+        fetch.quiet = true;
+        return fetch.run();
     }
 
     /** Those of the ids that the stream doesn't have. */
@@ -88,7 +96,9 @@ final class Fetch {
         if (wanted.isEmpty() || (!events.isEmpty() && (bytesLeft <= 0 || !memory.hasSpare()))) {
             done.complete(this);
         } else {
-            source.above(source.id().generation().lastBelow(wanted.first())).onComplete(this::next, done::fail);
+            Position before = source.id().generation().lastBelow(wanted.first());
+            (quiet ? source.glance(before).map(Reads.Glance::scan) : source.above(before))
+                    .onComplete(this::next, done::fail);
         }
     }
 

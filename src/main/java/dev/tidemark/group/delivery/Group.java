@@ -1,5 +1,6 @@
 package dev.tidemark.group.delivery;
 
+import dev.tidemark.event.StoredFormat;
 import dev.tidemark.event.filter.KeyPath;
 import dev.tidemark.event.id.Gap;
 import dev.tidemark.event.id.Position;
@@ -60,7 +61,7 @@ final class Group {
 
     /** By due time. */
     final NavigableSet<Kept> scheduled =
-            new TreeSet<>(Comparator.<Kept>comparingLong(kept -> kept.key).thenComparing(kept -> kept.id));
+            new TreeSet<>(Comparator.<Kept>comparingLong(kept -> kept.dueMs).thenComparing(kept -> kept.id));
 
     /** Null unless the group has {@code order_key}. */
     @Nullable
@@ -68,6 +69,12 @@ final class Group {
 
     /** Number of pending events above the position; counted only with {@link #keys}. */
     private int above;
+
+    /** Number of scheduled events among those. */
+    private int scheduledAbove;
+
+    /** The lowest scheduled id; null if it has to be looked up. */
+    private @Nullable Position firstScheduled;
 
     /** Number of events without a key or due time that were passed since the load. */
     long keyless;
@@ -107,12 +114,51 @@ final class Group {
 
     /** The change that gives an event another mark. */
     Change.Hold hold(Kept kept, Mark mark) {
-        return new Change.Hold(
-                mark, List.of(kept.id), keys == null && settings.dueAt() == null ? List.of() : List.of(kept.key));
+        return hold(kept, mark, kept.dueMs);
     }
 
-    /** False if the order of its key forbids that a pending event goes to a consumer now. */
+    Change.Hold hold(Kept kept, Mark mark, long dueMs) {
+        return new Change.Hold(
+                mark,
+                List.of(kept.id),
+                keys == null ? List.of() : List.of(kept.key),
+                dueMs == 0 ? List.of() : List.of(dueMs));
+    }
+
+    /** The oldest {@link StoredFormat} whose servers understand this state. */
+    int storedFormat() {
+        return Stream.concat(pending.values().stream(), dead.values().stream()).anyMatch(kept -> kept.dueMs != 0)
+                ? StoredFormat.WAITING_JOBS
+                : settings.storedFormat();
+    }
+
+    /** The postponed event for which an ordered group waits; null if there is none. */
+    @Nullable
+    Kept awaited() {
+        if (!settings.ordered() || scheduled.isEmpty()) {
+            return null;
+        }
+        if (firstScheduled == null) {
+            firstScheduled = pending.values().stream()
+                    .filter(Kept::isScheduled)
+                    .findFirst()
+                    .orElseThrow()
+                    .id;
+        }
+        return firstScheduled.isAfter(position) ? null : pending.get(firstScheduled);
+    }
+
+    /** True if an event of an ordered group waits for an earlier one that is postponed. */
+    boolean followsPostponed(Kept kept) {
+        Kept awaited = awaited();
+        return awaited != null && kept.id.isAfter(awaited.id);
+    }
+
+    /** False if its time or its turn forbids that a pending event goes to a consumer now. */
     boolean mayHand(Kept kept) {
+        if (kept.isScheduled() || followsPostponed(kept)) {
+            return false;
+        }
         return keys == null
                 || kept.mark.state() == State.HELD
                 || (!kept.id.isAfter(position) && keys.allows(kept.key, kept.id));
@@ -120,23 +166,29 @@ final class Group {
 
     /** Number of events that {@code max_pending} lets a group with keys add. Those above the position don't count. */
     int roomToPass() {
-        int extra = isServerCrowded() ? 0 : settings.waitingMax();
+        int extra = isServerCrowded() ? 0 : settings.waitingMax() + scheduled.size() - scheduledAbove;
         return roomForKeys() <= 0 ? 0 : Math.max(0, settings.pendingMax() + extra - pending.size() + above);
     }
 
-    /** Number of keys that may be added. With {@code max_waiting}, the first event of each key takes a place in {@code max_pending}. */
+    /** Number of keys that may be added. With {@code max_waiting}, the first event of each key takes a place in {@code max_pending}, unless it is scheduled. */
     int roomForKeys() {
         return keys == null || settings.waitingMax() == 0
                 ? Integer.MAX_VALUE
                 : settings.pendingMax() - (above == 0 ? keys.size() : keys.sizeThrough(position));
     }
 
-    /** Number of scheduled events that {@code max_pending} lets become due. */
+    /** Number of scheduled events that {@code max_pending} lets become due. Events that wait for their turn don't count, because they may wait for just these. */
     int roomToWake() {
-        return Math.max(0, settings.pendingMax() - pending.size() + scheduled.size());
+        if (settings.ordered()) {
+            return Integer.MAX_VALUE;
+        }
+        long offered = above == 0
+                ? due.size()
+                : due.stream().takeWhile(kept -> !kept.id.isAfter(position)).count();
+        return (int) Math.max(0, settings.pendingMax() - held.size() - delayed.size() - offered);
     }
 
-    /** Number of events that a group with {@code due_at} may add. */
+    /** Number of events that may be added to the scheduled ones. */
     int roomToSchedule() {
         return Math.min(
                 roomToKeep(),
@@ -207,7 +259,10 @@ final class Group {
         }
         if (keys != null) {
             Position to = place.position();
-            above += to.isAfter(position) ? -countPending(position, to) : countPending(to, position);
+            int step = to.isAfter(position) ? -1 : 1;
+            pending.subMap(Position.min(position, to), false, Position.max(position, to), true)
+                    .values()
+                    .forEach(kept -> countAbove(kept, step));
         }
         position = place.position();
         if (!known.isEmpty()) {
@@ -217,8 +272,9 @@ final class Group {
         reset = place.reset();
     }
 
-    private int countPending(Position after, Position through) {
-        return pending.subMap(after, false, through, true).size();
+    private void countAbove(Kept kept, int step) {
+        above += step;
+        scheduledAbove += kept.isScheduled() ? step : 0;
     }
 
     private Holder holder(String consumer) {
@@ -237,10 +293,13 @@ final class Group {
                 ? Math.min(mark.dueMs() - ports.clock().wallMs(), GroupLimits.DELAY_MS_MAX)
                 : 0;
         long atMs = ports.nowMs() + Math.max(0, leftMs);
+        // With due_at, the times may stand in the place of the keys.
+        List<Long> times = settings.dueAt() != null && hold.times().isEmpty() ? hold.keys() : hold.times();
         for (int i = 0; i < hold.ids().size(); i++) {
             Position id = hold.ids().get(i);
+            long dueMs = times.isEmpty() ? 0 : times.get(i);
             Kept kept = new Kept(
-                    id, hold.keys().isEmpty() ? KeyPath.NONE : hold.keys().get(i), mark);
+                    id, hold.keys().isEmpty() ? KeyPath.NONE : hold.keys().get(i), dueMs, mark);
             failureBytes += failureBytes(kept);
             kept.atMs = atMs;
             if (mark.state() == State.DEAD) {
@@ -276,9 +335,10 @@ final class Group {
         if (queue != null) {
             queue.add(kept);
         }
+        firstScheduled = kept.isScheduled() ? null : firstScheduled;
         if (keys != null) {
             keys.add(kept);
-            above += kept.id.isAfter(position) ? 1 : 0;
+            countAbove(kept, kept.id.isAfter(position) ? 1 : 0);
         }
     }
 
@@ -297,9 +357,10 @@ final class Group {
         if (queue != null) {
             queue.remove(kept);
         }
+        firstScheduled = kept.isScheduled() ? null : firstScheduled;
         if (keys != null) {
             keys.remove(kept);
-            above -= kept.id.isAfter(position) ? 1 : 0;
+            countAbove(kept, kept.id.isAfter(position) ? -1 : 0);
         }
     }
 
@@ -344,7 +405,7 @@ final class Group {
         return switch (kept.mark.state()) {
             case HELD -> settings.ackWaitMs() == Units.NONE ? Long.MAX_VALUE : kept.atMs + settings.ackWaitMs();
             case DELAYED, DUE -> kept.atMs;
-            case SCHEDULED -> ports.nowMs() + kept.key - ports.clock().wallMs();
+            case SCHEDULED -> ports.nowMs() + kept.dueMs - ports.clock().wallMs();
             case DEAD, WAITING -> Long.MAX_VALUE;
         };
     }
@@ -374,18 +435,6 @@ final class Group {
     @Nullable
     Gap stoppingLoss() {
         return gone != null && settings.stopsAtGap() && pending.containsKey(gone.to()) ? gone : null;
-    }
-
-    /** The reason why there is no room, in words; empty if there is some. */
-    String fullness() {
-        if (roomToKeep() > 0) {
-            return "";
-        }
-        return "takes give nothing new, because "
-                + (keptCount() >= GroupLimits.KEPT_MAX
-                        ? "the group has " + GroupLimits.KEPT_MAX
-                        : "all groups of the server have nearly " + GroupLimits.PROCESS_KEPT_MAX)
-                + " pending and dead events; acknowledge some, or retry the dead ones";
     }
 
     /** Adds the changes that build this state. */

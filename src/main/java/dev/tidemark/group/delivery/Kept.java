@@ -9,15 +9,19 @@ final class Kept {
 
     final Position id;
 
-    /** The key with {@code order_key}, and the {@link DueTime} with {@code due_at}. */
+    /** The key with {@code order_key}. */
     final long key;
+
+    /** The {@link DueTime}, or the end of the last postponement; 0 if the event was never scheduled. */
+    final long dueMs;
 
     Mark mark;
 
     /** Monotonic milliseconds: the start of {@code ack_wait} while the event is held, and the end of its delay while it is delayed. */
     long atMs;
 
-    Kept(Position id, long key, Mark mark) {
+    Kept(Position id, long key, long dueMs, Mark mark) {
+        this.dueMs = dueMs;
         this.key = key;
         this.id = id;
         this.mark = mark;
@@ -26,6 +30,10 @@ final class Kept {
     /** True if the event waits for its key or its time, and so has no consumer. */
     boolean isWaiting() {
         return mark.state() == State.WAITING || mark.state() == State.SCHEDULED;
+    }
+
+    boolean isScheduled() {
+        return mark.state() == State.SCHEDULED;
     }
 
     boolean isHeldBy(String consumer) {

@@ -24,11 +24,17 @@ final class KeyQueues {
     private final Set<Kept> due;
     private int waiting;
 
+    /** Number of queues that are postponed. */
+    private int postponed;
+
     private static final class Queue {
         final NavigableMap<Position, Kept> events = new TreeMap<>();
 
         /** More than one only if a journal has lost records. */
         int held;
+
+        /** True if the first event is scheduled. */
+        boolean isPostponed;
 
         /** The event that is among the due ones. */
         @Nullable
@@ -69,7 +75,11 @@ final class KeyQueues {
 
     private void count(Queue queue, Kept kept, int step) {
         queue.held += kept.mark.state() == State.HELD ? step : 0;
-        waiting += kept.isWaiting() ? step : 0;
+        waiting += kept.mark.state() == State.WAITING ? step : 0;
+        postponed -= queue.isPostponed ? 1 : 0;
+        queue.isPostponed =
+                !queue.events.isEmpty() && queue.events.firstEntry().getValue().isScheduled();
+        postponed += queue.isPostponed ? 1 : 0;
         offerFirst(queue);
     }
 
@@ -77,7 +87,7 @@ final class KeyQueues {
         Kept first = queue.held > 0 || queue.events.isEmpty()
                 ? null
                 : queue.events.firstEntry().getValue();
-        Kept next = first == null || first.mark.state() == State.DELAYED ? null : first;
+        Kept next = first == null || queue.isPostponed || first.mark.state() == State.DELAYED ? null : first;
         if (next == queue.offered) {
             return;
         }
@@ -101,15 +111,15 @@ final class KeyQueues {
         return waiting;
     }
 
-    /** Number of keys. */
+    /** Number of keys that aren't postponed. */
     int size() {
-        return queues.size();
+        return queues.size() - postponed;
     }
 
-    /** Number of keys that have an event up to a position. */
+    /** Number of those that have an event up to a position. */
     int sizeThrough(Position position) {
         return (int) queues.values().stream()
-                .filter(queue -> !queue.events.firstKey().isAfter(position))
+                .filter(queue -> !queue.isPostponed && !queue.events.firstKey().isAfter(position))
                 .count();
     }
 

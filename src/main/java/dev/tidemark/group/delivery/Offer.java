@@ -36,6 +36,9 @@ record Offer(List<Kept> due, boolean alone, int room) {
             if ((room > 0 || group.keys != null) && kept.id.isAfter(group.position)) {
                 break;
             }
+            if (group.followsPostponed(kept)) {
+                break;
+            }
             boolean alone = group.goesAlone(kept);
             if (alone && due.isEmpty()) {
                 return oneByOne && held > 0 ? NOTHING : new Offer(List.of(kept), true, 0);
@@ -50,18 +53,19 @@ record Offer(List<Kept> due, boolean alone, int room) {
 
     /** In an ordered group, events that wait for their turn above the position don't hold back those before them. */
     private static int room(Group group, Take take) {
+        if (group.awaited() != null) {
+            return 0;
+        }
         if (take.mode() == Take.Mode.NO_ACK) {
             return GroupLimits.EVENTS_MAX;
         }
         if (group.keys != null) {
             return group.hasPendingAbove() ? 1 : Math.min(group.roomToPass(), group.roomToKeep());
         }
-        if (group.settings.dueAt() != null) {
+        if (!group.settings.ordered()) {
             return Math.min(group.roomToWake(), group.roomToSchedule());
         }
-        int later = group.settings.ordered()
-                ? group.pending.tailMap(group.position, false).size()
-                : 0;
+        int later = group.pending.tailMap(group.position, false).size();
         return Math.max(0, Math.min(group.settings.pendingMax() - group.pending.size() + later, group.roomToKeep()));
     }
 }

@@ -1,5 +1,6 @@
 package dev.tidemark.group.delivery;
 
+import dev.tidemark.event.StoredFormat;
 import dev.tidemark.event.filter.KeyPath;
 import dev.tidemark.event.id.Position;
 import dev.tidemark.event.id.Problem;
@@ -61,16 +62,23 @@ final class StreamGroups {
 
     private final AtomicInteger underWay = new AtomicInteger();
 
+    /** The mark that the first postponement needs; null before that. Later verbs wait for it, so that none overtakes. */
+    private @Nullable Future<Void> marking;
+
     private record Parts(Group group, Verbs verbs, Takes takes, Views views) {}
 
     StreamGroups(Ledger ledger, JournalLog log) {
         this.ledger = ledger;
         this.log = log;
         // The journal's record may have come back from an older copy than its events.
-        var unused = log.mark(ledger.groups().stream()
-                .mapToInt(group -> group.settings.storedFormat())
-                .max()
-                .orElse(1));
+        var unused = log.mark(
+                ledger.groups().stream().mapToInt(Group::storedFormat).max().orElse(1));
+        for (Group group : ledger.groups()) {
+            // Kept events show that the path is right, even if the next ones lack it.
+            group.hasSeenKey = group.keys == null
+                    ? !group.scheduled.isEmpty()
+                    : group.pending.values().stream().anyMatch(kept -> kept.key != KeyPath.NONE);
+        }
     }
 
     /** False if the stream or the journal has gone since the load. */
@@ -114,7 +122,8 @@ final class StreamGroups {
     private Parts parts(Group group) {
         Parts parts = used.computeIfAbsent(group.name, first -> {
             Verbs verbs = new Verbs(ledger, group);
-            return new Parts(group, verbs, new Takes(ledger, group, verbs), new Views(ledger, group));
+            Views views = new Views(ledger, group);
+            return new Parts(group, verbs, new Takes(ledger, group, verbs, views), views);
         });
         parts.verbs.expire();
         return parts;
@@ -155,7 +164,7 @@ final class StreamGroups {
                 turns.add(read);
                 return read;
             });
-            all.add(ahead.map(found -> parts.views.info(found, false)));
+            all.add(ahead.compose(found -> parts.views.info(found, false, quiet)));
         }
         return Future.all(all).compose(seen -> ledger.answer(seen.list()));
     }
@@ -247,6 +256,7 @@ final class StreamGroups {
             ledger.change(id.name(), new Change.Drop());
             used.remove(id.name());
             parts.takes.close(id.absent());
+            parts.views.warn("");
             ledger.ports.notices().clear(id);
             return archived(Future.succeededFuture());
         });
@@ -314,7 +324,14 @@ final class StreamGroups {
     }
 
     Future<Groups.Settled> settle(GroupId id, Settle settle) {
+        if (marking != null && !marking.isComplete()) {
+            return marking.transform(ended -> settle(id, settle));
+        }
         return with(id, parts -> {
+            if ((marking == null || marking.failed()) && parts.verbs.postpones(settle)) {
+                marking = log.mark(StoredFormat.WAITING_JOBS);
+                return marking.compose(marked -> settle(id, settle));
+            }
             if (settle.rest().leaves()) {
                 parts.takes.end(settle.consumer());
             }
@@ -356,7 +373,10 @@ final class StreamGroups {
                 id,
                 parts -> listing(
                         Math.min(query.limit(), parts.group.keptCount()),
-                        () -> ledger.answer(parts.views.pending(query))));
+                        () -> ledger.answer(parts.views.pending(query))
+                                .compose(page -> query.withKeys()
+                                        ? KeyTexts.addTo(page, ledger, parts.group)
+                                        : Future.succeededFuture(page))));
     }
 
     // ---- consumers

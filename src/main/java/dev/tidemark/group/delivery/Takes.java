@@ -7,7 +7,6 @@ import dev.tidemark.event.id.Generation;
 import dev.tidemark.event.id.Position;
 import dev.tidemark.event.id.Problem;
 import dev.tidemark.group.GroupLimits;
-import dev.tidemark.group.Notices;
 import dev.tidemark.group.Settle;
 import dev.tidemark.group.Take;
 import dev.tidemark.group.Taken;
@@ -85,6 +84,7 @@ final class Takes {
     private final Ledger ledger;
     private final Group group;
     private final Verbs verbs;
+    private final Views views;
     private final EventLoop loop;
 
     /** By ticket, oldest first. */
@@ -127,7 +127,8 @@ final class Takes {
     /** Set by any thread when the stream advances, so that one task is posted for many calls. */
     private final AtomicBoolean woken = new AtomicBoolean();
 
-    Takes(Ledger ledger, Group group, Verbs verbs) {
+    Takes(Ledger ledger, Group group, Verbs verbs, Views views) {
+        this.views = views;
         this.ledger = ledger;
         this.group = group;
         this.verbs = verbs;
@@ -285,6 +286,7 @@ final class Takes {
         }
         offerPages();
         setAlarm();
+        views.watch(looked());
     }
 
     private Turn serve(Waiting next) {
@@ -368,9 +370,9 @@ final class Takes {
     }
 
     private Turn nothing(Waiting next, @Nullable Throwable away) {
-        String full = group.fullness();
+        String full = Blockage.fullness(ledger, group);
         if (!full.isEmpty()) {
-            ledger.ports.notices().warn(ledger.id(group), full, Notices.STATE_MS);
+            ledger.ports.notices().renew(ledger.id(group), full);
         }
         boolean passing = away instanceof Problem problem && problem.kind().retryable();
         if (next.waits() && (away == null || passing) && (next.take.waitsOn() || !group.hasFinished(ledger.source))) {

@@ -253,12 +253,19 @@ final class Verbs {
 
     /** Makes scheduled events due, earliest first, as far as {@code max_pending} allows. Those with a wrong time die. */
     void wake() {
+        if (group.scheduled.isEmpty()) {
+            return;
+        }
+        int room = group.roomToWake();
+        long wallMs = ledger.ports.clock().wallMs();
         while (!group.scheduled.isEmpty()) {
             Kept first = group.scheduled.first();
-            if (first.key < 0) {
-                mark(first, first.mark.failed(DueTime.fault(first.key)).dead("due_at"));
-            } else if (first.key <= ledger.ports.clock().wallMs() && group.roomToWake() > 0) {
+            if (first.dueMs < 0) {
+                mark(first, first.mark.failed(DueTime.fault(first.dueMs)).dead("due_at"));
+            } else if (first.dueMs <= wallMs && room > 0) {
                 mark(first, first.mark.due());
+                // With keys, an event that isn't the first of its key takes no place.
+                room = room > 1 ? room - 1 : group.roomToWake();
             } else {
                 return;
             }
@@ -375,6 +382,7 @@ final class Verbs {
             case RELEASE -> {
                 return releaseHeld(settle, found, ignored);
             }
+            case POSTPONE -> postpone(found, Objects.requireNonNull(settle.delayMs()));
             case EXTEND -> found.forEach(group::extend);
             case REJECT -> found.forEach(kept -> mark(kept, kept.mark.dead(reason)));
             case RETRY -> found.forEach(kept -> mark(kept, kept.mark.dueWith(0)));
@@ -408,12 +416,29 @@ final class Verbs {
     /** In an ordered group, later events follow. */
     private void giveBackUntried(Set<Kept> events) {
         events.forEach(kept -> mark(kept, kept.mark.untried()));
-        if (group.settings.ordered()) {
-            Position first = events.stream().map(kept -> kept.id).reduce(Position.MAX, Position::min);
-            List<Kept> later =
-                    group.held.stream().filter(kept -> kept.id.isAfter(first)).toList();
-            later.forEach(kept -> mark(kept, kept.mark.due()));
+        heldAfter(events).forEach(kept -> mark(kept, kept.mark.due()));
+    }
+
+    /** In an ordered group, later events go back too, and their delivery doesn't count either. */
+    private void postpone(Set<Kept> events, long delayMs) {
+        long dueMs = ledger.ports.clock().wallMs() + delayMs;
+        events.forEach(kept -> change(group.hold(kept, kept.mark.postponed(), dueMs)));
+        heldAfter(events).forEach(kept -> mark(kept, kept.mark.untried()));
+    }
+
+    /** The held events that must follow these; none unless the group is ordered. */
+    private List<Kept> heldAfter(Set<Kept> events) {
+        if (!group.settings.ordered()) {
+            return List.of();
         }
+        Position first = events.stream().map(kept -> kept.id).reduce(Position.MAX, Position::min);
+        return group.held.stream().filter(kept -> kept.id.isAfter(first)).toList();
+    }
+
+    /** True if a call would postpone an event now. */
+    boolean postpones(Settle settle) {
+        return settle.verb() == Settle.Verb.POSTPONE
+                && Objects.requireNonNull(settle.ids()).stream().anyMatch(id -> target(settle, id) != null);
     }
 
     /** Notes a failure, unless pending events have used up their memory. Gives the event as it is then. */
@@ -430,7 +455,7 @@ final class Verbs {
         return switch (settle.verb()) {
             case ACK -> kept == null ? group.dead.get(id) : kept;
             case RETRY -> group.dead.get(id);
-            case RELEASE, EXTEND, REJECT -> kept != null && kept.isHeldBy(settle.consumer()) ? kept : null;
+            case RELEASE, EXTEND, REJECT, POSTPONE -> kept != null && kept.isHeldBy(settle.consumer()) ? kept : null;
         };
     }
 

@@ -6,6 +6,7 @@ import dev.tidemark.group.PendingPage;
 import dev.tidemark.group.PendingQuery;
 import dev.tidemark.group.Release;
 import dev.tidemark.group.Source;
+import dev.tidemark.group.State;
 import dev.tidemark.group.journal.KnownGap;
 import dev.tidemark.group.journal.Mark;
 import dev.tidemark.read.Reads;
@@ -15,25 +16,35 @@ import java.util.List;
 import java.util.Map;
 import java.util.NavigableMap;
 import java.util.Objects;
-import java.util.Set;
 import java.util.TreeMap;
-import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** Tells the state of one group. One event loop. */
 final class Views {
 
+    /** Shortest time between two looks of {@link #watch}. */
+    private static final long WATCH_MS = 1_000;
+
+    /** Longest wait for a key in metrics and overviews. */
+    private static final long QUIET_KEY_MS = 250;
+
     private final Ledger ledger;
     private final Group group;
+    private final Ages ages;
+    private long nextWatchMs = Long.MIN_VALUE;
+    private boolean warns;
 
     Views(Ledger ledger, Group group) {
         this.ledger = ledger;
         this.group = group;
+        ages = new Ages(ledger, group);
     }
 
     /** @param looked the position up to which there is nothing to give */
     Future<GroupInfo> info(Position looked, boolean withConsumers) {
-        return ahead(looked, false).compose(ahead -> ledger.answer(info(ahead, withConsumers)));
+        return ahead(looked, false)
+                .compose(ahead -> info(ahead, withConsumers, false))
+                .compose(ledger::answer);
     }
 
     /**
@@ -53,22 +64,71 @@ final class Views {
                 .otherwise(new Ahead(null, -1));
     }
 
-    GroupInfo info(Ahead ahead, boolean withConsumers) {
+    /** The next event that a take could get; null if there is none. */
+    private @Nullable Position nextId(Ahead ahead) {
+        return ahead.next == null || Objects.equals(ahead.next.id(), ledger.source.finish()) ? null : ahead.next.id();
+    }
+
+    /** Keeps the health check up to date while takes come and nobody looks at the group. */
+    void watch(Position looked) {
+        if ((warns || Blockage.isPossible(group)) && ledger.ports.nowMs() >= nextWatchMs) {
+            nextWatchMs = Long.MAX_VALUE;
+            ahead(looked, true).onSuccess(ahead -> {
+                nextWatchMs = ledger.ports.nowMs() + WATCH_MS;
+                updateHealth(nextId(ahead));
+            });
+        }
+    }
+
+    /** Health and the log name no key. {@link Takes} warns of a group that is full. */
+    private void updateHealth(@Nullable Position next) {
+        if (ledger.has(group)) {
+            warn(Blockage.join(
+                    next == null || group.roomToKeep() == 0 ? "" : Blockage.of(ledger, group, true, Map.of()),
+                    EarlyRemoval.of(ledger, group, next)));
+        }
+    }
+
+    /** @param text empty to end the warning */
+    void warn(String text) {
+        if (!text.isEmpty()) {
+            ledger.ports.notices().renew(subject(), text);
+        } else if (warns) {
+            ledger.ports.notices().clear(subject());
+        }
+        warns = !text.isEmpty();
+    }
+
+    private String subject() {
+        return "the waiting jobs of " + ledger.id(group);
+    }
+
+    /** Reads what only events can tell, and then looks at the group. */
+    Future<GroupInfo> info(Ahead ahead, boolean withConsumers, boolean quiet) {
+        Position next = nextId(ahead);
+        KeyQueues.Backlog queue = Blockage.blockingQueue(group);
+        updateHealth(next);
+        return (next == null ? Future.succeededFuture(0L) : ages.firstDueMs(next))
+                .compose(dueMs -> KeyTexts.of(
+                                ledger,
+                                group,
+                                queue == null ? List.of() : List.of(queue.first()),
+                                quiet ? QUIET_KEY_MS : KeyTexts.WAIT_MS)
+                        .map(keys -> describe(ahead, withConsumers, dueMs, keys)));
+    }
+
+    private GroupInfo describe(Ahead ahead, boolean withConsumers, long firstDueMs, Map<Position, String> keys) {
         Pages.First next = ahead.next;
         long lastOrdinal = Math.max(ahead.idleOrdinal, ledger.source.lastOrdinal());
         Position finish = ledger.source.finish();
-        Position id = next == null || Objects.equals(next.id(), finish) ? null : next.id();
+        Position id = nextId(ahead);
         Long behind = null;
         Long behindMs = null;
         if (next != null && lastOrdinal >= 0) {
             behind = id == null ? 0 : Math.max(1, lastOrdinal - next.ordinal() + (finish == null ? 1 : 0));
         }
         if (next != null && (id == null || id.hasTime())) {
-            // Clients take 0 for "nothing is left", so an event that isn't due counts as 1.
-            long leastMs = Math.min(1, group.settings.delayMs());
-            behindMs = id == null
-                    ? 0
-                    : Math.max(leastMs, ledger.ports.clock().wallMs() - id.ms() - group.settings.delayMs());
+            behindMs = id == null ? 0 : ages.behindMs(id, firstDueMs);
         }
         return new GroupInfo(
                 ledger.id(group),
@@ -85,14 +145,14 @@ final class Views {
                 behind == null ? null : lastOrdinal - behind,
                 group.consumers.size() - (group.consumers.containsKey(Release.NOBODY) ? 1 : 0),
                 withConsumers ? consumers() : List.of(),
-                trouble(next),
-                oldestPendingMs(),
+                trouble(ahead, keys),
+                ages.oldestPendingMs(),
                 waiting(withConsumers),
                 scheduled(withConsumers));
     }
 
     private GroupInfo.@Nullable Scheduled scheduled(boolean withOthers) {
-        if (group.settings.dueAt() == null) {
+        if (group.settings.dueAt() == null && group.scheduled.isEmpty()) {
             return null;
         }
         NavigableMap<Position, Kept> pending = withOthers ? group.pending : new TreeMap<>();
@@ -102,35 +162,10 @@ final class Views {
                         ? null
                         : Math.max(
                                 0,
-                                group.scheduled.first().key
+                                group.scheduled.first().dueMs
                                         - ledger.ports.clock().wallMs()),
                 firstDelivered(pending),
                 firstDelivered(pending.descendingMap()));
-    }
-
-    /** The time since the earliest due time. A retried dead letter may have none. */
-    private long overdueMs() {
-        long wallMs = ledger.ports.clock().wallMs();
-        return Stream.concat(
-                        Stream.of(group.held, group.delayed, group.due).flatMap(Set::stream),
-                        group.scheduled.stream().limit(1))
-                .mapToLong(kept -> kept.key < 0 ? kept.mark.givenMs() : kept.key)
-                .filter(ms -> ms > 0)
-                .map(ms -> wallMs - ms)
-                .reduce(0, Math::max);
-    }
-
-    /** If the id isn't a time, the last delivery stands in for it. */
-    private @Nullable Long oldestPendingMs() {
-        if (group.pending.isEmpty()) {
-            return 0L;
-        }
-        if (group.settings.dueAt() != null) {
-            return overdueMs();
-        }
-        Kept first = group.pending.firstEntry().getValue();
-        long sinceMs = first.id.hasTime() ? first.id.ms() + group.settings.delayMs() : first.mark.givenMs();
-        return sinceMs == 0 ? null : Math.max(0, ledger.ports.clock().wallMs() - sinceMs);
     }
 
     private GroupInfo.@Nullable Waiting waiting(boolean withOthers) {
@@ -140,7 +175,7 @@ final class Views {
         }
         NavigableMap<Position, Kept> pending = withOthers ? group.pending : new TreeMap<>();
         long above = group.pending.tailMap(group.position, false).values().stream()
-                .filter(Kept::isWaiting)
+                .filter(kept -> kept.mark.state() == State.WAITING)
                 .count();
         return new GroupInfo.Waiting(
                 keys.waiting(),
@@ -157,7 +192,9 @@ final class Views {
                 .orElse(Position.ZERO);
     }
 
-    private String trouble(Pages.@Nullable First next) {
+    private String trouble(Ahead ahead, Map<Position, String> keys) {
+        Pages.First next = ahead.next;
+        Position id = nextId(ahead);
         if (next == null) {
             return "the stream can't be read now";
         }
@@ -166,10 +203,11 @@ final class Views {
                 || next.gapsMet().stream().anyMatch(gap -> !group.known.contains(KnownGap.of(gap)));
         return atGap && group.settings.stopsAtGap()
                 ? "events are missing, and on_gap is stop; move the group to go on"
-                : group.roomToKeep() > 0
-                        ? Blockage.of(
-                                ledger, group, next.id() != null && !Objects.equals(next.id(), ledger.source.finish()))
-                        : group.fullness();
+                : Blockage.join(
+                        Blockage.wrongPath(group),
+                        Blockage.of(ledger, group, id != null, keys),
+                        Blockage.postponedTurn(ledger, group, id != null),
+                        EarlyRemoval.of(ledger, group, id));
     }
 
     private List<GroupInfo.Consumer> consumers() {
@@ -209,11 +247,10 @@ final class Views {
                 mark.consumer(),
                 mark.deliveries(),
                 mark.givenMs(),
-                kept.isWaiting() || (group.settings.dueAt() != null && mark.givenMs() == 0)
-                        ? 0
-                        : Math.max(0, wallMs - mark.givenMs()),
+                kept.isWaiting() || (kept.dueMs != 0 && mark.givenMs() == 0) ? 0 : Math.max(0, wallMs - mark.givenMs()),
                 dueAtMs == Long.MAX_VALUE ? -1 : Math.max(0, dueAtMs - ledger.ports.nowMs()),
                 mark.reason(),
-                mark.failure());
+                mark.failure(),
+                null);
     }
 }

@@ -31,12 +31,20 @@ public sealed interface Change {
     /**
      * Makes events pending or dead, whatever they were before.
      *
-     * @param keys one for each id in a group with {@code order_key}, due times with {@code due_at}, else none. Every hold repeats them, because earlier records may be lost
+     * @param keys one for each id in a group with {@code order_key}, else none. Every hold repeats them, because earlier records may be lost
+     * @param times the due time of each id, Unix milliseconds; none if the events were never scheduled. Repeated like the keys
      */
-    record Hold(Mark mark, List<Position> ids, List<Long> keys) implements Change {
+    record Hold(Mark mark, List<Position> ids, List<Long> keys, List<Long> times) implements Change {
+        public Hold(Mark mark, List<Position> ids, List<Long> keys) {
+            this(mark, ids, keys, List.of());
+        }
+
         public Hold {
             if (!keys.isEmpty() && keys.size() != ids.size()) {
                 throw new IllegalArgumentException("keys and ids differ in number");
+            }
+            if (!times.isEmpty() && times.size() != ids.size()) {
+                throw new IllegalArgumentException("times and ids differ in number");
             }
         }
     }

@@ -31,12 +31,13 @@ import org.jspecify.annotations.Nullable;
  *  ["define",{"ack_wait":"30s", … }]      ["drop"]      ["join",consumer]      ["leave",consumer]
  *  ["place",from or null,position,ordinal,reset]      ["know",[to,reason,member], … ]
  *  ["count",passed,acknowledged,filtered,missed]
- *  ["hold",ids,consumer,state,deliveries,given ms,due ms,ticket,reason,failure,keys]        ["forget",ids]
+ *  ["hold",ids,consumer,state,deliveries,given ms,due ms,ticket,reason,failure,keys,times]        ["forget",ids]
  *
  *  position   ms-seq, as in Redis
  *  ids        runs with spaces between them: "1718000000123-4+2" stands for -4, -5 and -6
- *  failure    left out if it is empty and there are no keys. Servers of format 6 pass over it
- *  keys       only with order_key (format 7): Base64 of 8 bytes for each id. With due_at (format 10), these are due times
+ *  failure    left out if it is empty and nothing follows. Servers of format 6 pass over it
+ *  keys       only with order_key (format 7): Base64 of 8 bytes for each id. Empty before times without keys
+ *  times      only for events that were scheduled (format 10): their due times, written like keys
  * </pre>
  */
 public final class JournalCodec {
@@ -104,12 +105,17 @@ public final class JournalCodec {
                 mark.dueMs(),
                 mark.ticket(),
                 mark.reason());
-        if (hold.keys().isEmpty()) {
+        if (hold.keys().isEmpty() && hold.times().isEmpty()) {
             return mark.failure().isEmpty() ? json : json.add(mark.failure());
         }
-        ByteBuffer keys = ByteBuffer.allocate(Long.BYTES * hold.keys().size());
-        hold.keys().forEach(keys::putLong);
-        return json.add(mark.failure()).add(Base64.getEncoder().encodeToString(keys.array()));
+        json.add(mark.failure()).add(base64(hold.keys()));
+        return hold.times().isEmpty() ? json : json.add(base64(hold.times()));
+    }
+
+    private static String base64(List<Long> numbers) {
+        ByteBuffer bytes = ByteBuffer.allocate(Long.BYTES * numbers.size());
+        numbers.forEach(bytes::putLong);
+        return Base64.getEncoder().encodeToString(bytes.array());
     }
 
     private static String write(List<Position> ids) {
@@ -171,7 +177,8 @@ public final class JournalCodec {
                                 text(json, 8),
                                 json.size() > 9 ? text(json, 9) : ""),
                         ids(text(json, 1)),
-                        json.size() > 10 ? keys(text(json, 10)) : List.of());
+                        json.size() > 10 ? numbers(text(json, 10)) : List.of(),
+                        json.size() > 11 ? numbers(text(json, 11)) : List.of());
             case "forget" -> new Change.Forget(ids(text(json, 1)));
             case "place" ->
                 new Change.Place(
@@ -195,9 +202,9 @@ public final class JournalCodec {
         };
     }
 
-    private static List<Long> keys(String text) {
-        LongBuffer keys = ByteBuffer.wrap(Base64.getDecoder().decode(text)).asLongBuffer();
-        return IntStream.range(0, keys.limit()).mapToObj(keys::get).toList();
+    private static List<Long> numbers(String text) {
+        LongBuffer all = ByteBuffer.wrap(Base64.getDecoder().decode(text)).asLongBuffer();
+        return IntStream.range(0, all.limit()).mapToObj(all::get).toList();
     }
 
     private static KnownGap gap(JsonArray json) {

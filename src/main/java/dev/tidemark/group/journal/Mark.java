@@ -48,6 +48,11 @@ public record Mark(
         return dueWith(Math.max(0, deliveries - 1));
     }
 
+    /** Scheduled, as if the last delivery hadn't happened. It keeps no time of delivery, so that the events of a snapshot share a hold. */
+    public Mark postponed() {
+        return new Mark(Release.NOBODY, State.SCHEDULED, Math.max(0, deliveries - 1), 0, 0, 0, "", failure);
+    }
+
     /** The count of the next delivery. A claim may have set the greatest number. */
     public long nextDelivery() {
         return deliveries == Long.MAX_VALUE ? deliveries : deliveries + 1;

@@ -23,11 +23,17 @@ public final class RecordPacker {
             changes.add(change);
         } else if (!changes.isEmpty()
                 && changes.get(changes.size() - 1) instanceof Change.Hold last
-                && last.mark().equals(hold.mark())) {
+                && last.mark().equals(hold.mark())
+                && last.times().isEmpty() == hold.times().isEmpty()) {
             last.ids().addAll(hold.ids());
             last.keys().addAll(hold.keys());
+            last.times().addAll(hold.times());
         } else {
-            changes.add(new Change.Hold(hold.mark(), new ArrayList<>(hold.ids()), new ArrayList<>(hold.keys())));
+            changes.add(new Change.Hold(
+                    hold.mark(),
+                    new ArrayList<>(hold.ids()),
+                    new ArrayList<>(hold.keys()),
+                    new ArrayList<>(hold.times())));
         }
     }
 

@@ -78,7 +78,7 @@ final class ConsumerSession implements ClientMessages.Receiver {
 
     private final Queue<Answer> answers = new ArrayDeque<>();
     private int unanswered;
-    /** Releases and rejections under way. In an ordered group, no take may overtake one. */
+    /** Releases, postponements and rejections under way. In an ordered group, no take may overtake one. */
     private int refusals;
     /** The ticket of the take under way; 0 if there is none. */
     private long ticket;
@@ -260,7 +260,7 @@ final class ConsumerSession implements ClientMessages.Receiver {
 
     @Override
     public String allowed() {
-        return "objects with ids and the type ack, release, extend, reject or retry, or with the type leave";
+        return "objects with ids and the type ack, release, postpone, extend, reject or retry, or with the type leave";
     }
 
     private void obey(String name, GroupRequest request) {
@@ -304,7 +304,7 @@ final class ConsumerSession implements ClientMessages.Receiver {
             held.clear();
         }
         Verb verb = settle.verb();
-        int refusal = verb == Verb.RELEASE || verb == Verb.REJECT ? 1 : 0;
+        int refusal = verb == Verb.RELEASE || verb == Verb.POSTPONE || verb == Verb.REJECT ? 1 : 0;
         if (verb == Verb.ACK || refusal > 0) {
             // Freed before the verb is stored, so that the next take shares its wait for the disk.
             Objects.requireNonNull(settle.ids()).forEach(held::remove);

@@ -65,9 +65,8 @@ public final class GroupJson {
             json.ascii(",\"waiting\":").number(group.waitingCount());
         }
         GroupInfo.Scheduled scheduled = group.scheduled();
-        if (scheduled != null) {
-            json.ascii(",\"scheduled\":" + scheduled.count() + ",\"next_due_in_ms\":" + scheduled.nextDueInMs());
-        }
+        json.ascii(",\"scheduled\":").number(group.scheduledCount());
+        json.ascii(",\"next_due_in_ms\":" + (scheduled == null ? null : scheduled.nextDueInMs()));
         return group.trouble().isEmpty() ? json : json.ascii(",\"trouble\":").string(group.trouble());
     }
 
@@ -153,6 +152,10 @@ public final class GroupJson {
             }
             if (!event.failure().isEmpty()) {
                 json.ascii(",\"last_failure\":").string(event.failure());
+            }
+            String key = event.key();
+            if (key != null) {
+                json.ascii(",\"key\":").string(key);
             }
             json.ascii("}");
             separator = ",{";

@@ -171,6 +171,7 @@ public final class GroupRequest {
         allow(
                 switch (verb) {
                     case RELEASE -> List.of(first, "ids", "delay", "reason", "untried", "rest_untried");
+                    case POSTPONE -> List.of(first, "ids", "delay");
                     case REJECT -> List.of(first, "ids", "reason");
                     default -> List.of(first, "ids");
                 });
@@ -178,7 +179,7 @@ public final class GroupRequest {
                 verb,
                 consumer,
                 ids("ids"),
-                durationMs("delay", GroupLimits.DELAY_MS_MAX),
+                durationMs("delay", verb.delayMsMax()),
                 text("reason"),
                 flag("untried"),
                 flag("rest_untried") ? Settle.Rest.UNTRIED : Settle.Rest.STAYS);

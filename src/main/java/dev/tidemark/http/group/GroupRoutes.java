@@ -87,6 +87,7 @@ public final class GroupRoutes {
                 consumer,
                 0,
                 (int) parameters.number("limit", PENDING_LIMIT_DEFAULT, 1, GroupLimits.EVENTS_MAX),
+                true,
                 true);
         exchange.on(backend.groups().pending(group, query), page -> exchange.json(200, GroupJson.pending(page)));
     }

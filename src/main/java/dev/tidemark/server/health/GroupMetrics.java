@@ -88,12 +88,8 @@ final class GroupMetrics {
         if (group.waiting() != null) {
             out.gauge("tidemark_group_waiting_events", "Pending events that wait for their key", group.waitingCount());
         }
-        if (group.scheduled() != null) {
-            out.gauge(
-                    "tidemark_group_scheduled_events",
-                    "Pending events that wait for their time",
-                    group.scheduledCount());
-        }
+
+        out.gauge("tidemark_group_scheduled_events", "Pending events that wait for their time", group.scheduledCount());
         out.gauge("tidemark_group_dead_events", "Dead letters of the group", group.dead());
         out.counter(
                 "tidemark_group_acknowledged_events",

@@ -72,6 +72,7 @@ class JournalCodecTest {
                         text(random),
                         random.nextBoolean() ? "" : text(random)),
                 ids,
+                random.longs(random.nextBoolean() ? 0 : ids.size()).boxed().toList(),
                 random.longs(random.nextBoolean() ? 0 : ids.size()).boxed().toList());
     }
 

@@ -1,0 +1,116 @@
+package dev.tidemark.group.delivery;
+
+import dev.tidemark.event.Finish;
+import dev.tidemark.event.ReservedType;
+import dev.tidemark.event.chunk.Chunk;
+import dev.tidemark.event.chunk.Slice;
+import dev.tidemark.event.filter.KeyPath;
+import dev.tidemark.event.id.Position;
+import dev.tidemark.group.Source;
+import dev.tidemark.read.Reads;
+import io.vertx.core.Future;
+import io.vertx.core.Promise;
+import java.util.Set;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/** Tells how long a group's events have been due. Time that an event waits on purpose doesn't count. One event loop. */
+record Ages(Ledger ledger, Group group) {
+    private static final int LOOK_EVENTS = 2_000;
+
+    private long wallMs() {
+        return ledger.ports.clock().wallMs();
+    }
+
+    /** Null if that isn't known. */
+    @Nullable
+    Long oldestPendingMs() {
+        if (group.pending.isEmpty()) {
+            return 0L;
+        }
+        Kept first = group.pending.firstEntry().getValue();
+        if (first.dueMs == 0) {
+            return sinceMs(first) == 0 ? null : Math.max(0, wallMs() - sinceMs(first));
+        }
+        long wallMs = wallMs();
+        return Stream.concat(
+                        Stream.of(group.held, group.delayed, group.due).flatMap(Set::stream),
+                        group.scheduled.stream().limit(1))
+                .filter(kept -> !group.followsPostponed(kept))
+                .mapToLong(this::sinceMs)
+                .filter(ms -> ms > 0)
+                .map(ms -> wallMs - ms)
+                .reduce(0, Math::max);
+    }
+
+    /** If the id isn't a time, the last delivery stands in for it. */
+    private long sinceMs(Kept kept) {
+        if (kept.dueMs > 0) {
+            return kept.dueMs;
+        }
+        return kept.id.hasTime() ? kept.id.ms() + group.settings.delayMs() : kept.mark.givenMs();
+    }
+
+    /** Clients take 0 for "nothing is left", so events that aren't due count as 1. */
+    long behindMs(Position next, long dueMs) {
+        return group.awaited() != null ? 1 : Math.max(dueMs > next.ms() ? 1 : 0, wallMs() - dueMs);
+    }
+
+    /** The earliest time at which an event from {@code next} on may be due. With {@code due_at}, that takes a read. Never fails. */
+    Future<Long> firstDueMs(Position next) {
+        String path = group.settings.dueAt();
+        if (path == null || !ledger.ports.memory().hasSpare()) {
+            return Future.succeededFuture(next.ms() + group.settings.delayMs());
+        }
+        Source source = ledger.source;
+        return ledger.withPage(
+                        0,
+                        false,
+                        room -> source.glance(source.id().generation().lastBelow(next))
+                                .compose(glance -> new Look(glance.scan(), KeyPath.parse(path), next.ms()).read()))
+                .otherwise(next.ms());
+    }
+
+    /** Reads a page's worth of events. Later ones may be due since their own time. */
+    private final class Look {
+        private final Reads.Scan scan;
+        private final KeyPath path;
+        private long reachedMs;
+        private long dueMs = Long.MAX_VALUE;
+        private int eventsLeft = LOOK_EVENTS;
+        private long bytesLeft = Feed.PAGE_BYTES;
+
+        Look(Reads.Scan scan, KeyPath path, long fromMs) {
+            this.scan = scan;
+            this.path = path;
+            reachedMs = fromMs;
+        }
+
+        Future<Long> read() {
+            return Pages.next(ledger.source, scan, eventsLeft, bytesLeft).compose(page -> {
+                page.events().forEach(this::note);
+                if (page.end() && page.complete()) {
+                    return Future.succeededFuture(dueMs);
+                }
+                if (!page.complete() || eventsLeft <= 0 || bytesLeft <= 0 || dueMs <= reachedMs) {
+                    return Future.succeededFuture(Math.min(dueMs, reachedMs));
+                }
+                Promise<Long> rest = Promise.promise();
+                ledger.ports.loop().postInTurn(() -> read().onComplete(rest));
+                return rest.future();
+            });
+        }
+
+        private void note(Slice events) {
+            Chunk chunk = events.chunk();
+            for (int i = events.from(); i < events.to() && dueMs > reachedMs; i++) {
+                reachedMs = chunk.position(i).ms();
+                if (!Finish.is(chunk.type(i)) && !ReservedType.isErased(chunk.type(i))) {
+                    dueMs = Math.min(dueMs, Math.max(reachedMs, DueTime.of(DueTime.written(path, chunk, i))));
+                }
+            }
+            eventsLeft -= events.count();
+            bytesLeft -= events.jsonBytes();
+        }
+    }
+}

@@ -1,0 +1,58 @@
+package dev.tidemark.group.delivery;
+
+import dev.tidemark.event.id.Position;
+import dev.tidemark.event.settings.Setting;
+import dev.tidemark.event.settings.StreamSettings;
+import dev.tidemark.event.settings.Units;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/** Warns if a stream's age limit or lifetime ends before a job is due. Limits of size can't be foreseen. */
+final class EarlyRemoval {
+    private EarlyRemoval() {}
+
+    /**
+     * The warning; empty if there is none.
+     *
+     * @param next the first event above the group's position; null if there is none
+     */
+    static String of(Ledger ledger, Group group, @Nullable Position next) {
+        StreamSettings stream = ledger.source.settings();
+        long delayMs = group.settings.delayMs();
+        for (Setting limit : List.of(Setting.EVENT_MAX_AGE, Setting.ARCHIVE_MAX_AGE)) {
+            long ageMs = (Long) stream.value(limit);
+            if (ageMs != Units.NONE && (delayMs >= ageMs || outlasts(group, ageMs))) {
+                return warning(limit, stream, "may remove jobs");
+            }
+        }
+        long lastDueMs = Math.max(
+                group.scheduled.isEmpty() ? 0 : group.scheduled.last().dueMs,
+                delayMs > 0 && next != null && next.hasTime() ? next.ms() + delayMs : 0);
+        if (stream.expireAtMs() != Units.NONE && lastDueMs >= stream.expireAtMs()) {
+            return warning(Setting.EXPIRE_AT, stream, "deletes it with its jobs");
+        }
+        long appendedMs = next == null && group.position.hasTime()
+                ? group.position.ms()
+                : ledger.ports.clock().wallMs();
+        return stream.expireAfterMs() != Units.NONE
+                        && Math.max(delayMs, lastDueMs - appendedMs) >= stream.expireAfterMs()
+                ? warning(Setting.EXPIRE_AFTER, stream, "may delete it with its jobs")
+                : "";
+    }
+
+    /** True if a scheduled event is that old when it is due. */
+    private static boolean outlasts(Group group, long ageMs) {
+        if (group.scheduled.isEmpty()) {
+            return false;
+        }
+        long oldestMs = group.pending.firstKey().ms();
+        return group.scheduled.descendingSet().stream()
+                .takeWhile(kept -> kept.dueMs - oldestMs >= ageMs)
+                .anyMatch(kept -> kept.id.hasTime() && kept.dueMs - kept.id.ms() >= ageMs);
+    }
+
+    private static String warning(Setting limit, StreamSettings stream, String effect) {
+        return "the stream's " + limit.key() + " of " + limit.format(stream.value(limit)) + " " + effect
+                + " before they are due; raise " + limit.key();
+    }
+}

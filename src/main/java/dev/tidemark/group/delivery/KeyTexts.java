@@ -1,0 +1,90 @@
+package dev.tidemark.group.delivery;
+
+import dev.tidemark.event.chunk.Chunk;
+import dev.tidemark.event.filter.KeyPath;
+import dev.tidemark.event.id.Position;
+import dev.tidemark.group.GroupLimits;
+import dev.tidemark.group.PendingPage;
+import io.vertx.core.Future;
+import io.vertx.core.Promise;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+
+/**
+ * Reads the keys of kept events for a view. A group stores only hashes, so a key goes with its erased payload. Keys that can't be read in time
+ * are left out. One event loop.
+ */
+final class KeyTexts {
+    /** Longest wait of a person's request. */
+    static final long WAIT_MS = 2_000;
+
+    private static final int IDS_AT_ONCE = 100;
+
+    private final Ledger ledger;
+    private final KeyPath path;
+    private final Map<Position, String> texts = new HashMap<>();
+    private final Promise<Map<Position, String>> done = Promise.promise();
+
+    private KeyTexts(Ledger ledger, KeyPath path) {
+        this.ledger = ledger;
+        this.path = path;
+    }
+
+    /** Never fails. The ids must be in order. */
+    static Future<Map<Position, String>> of(Ledger ledger, Group group, List<Position> ids, long waitMs) {
+        String path = group.settings.orderKey();
+        if (path == null || ids.isEmpty()) {
+            return Future.succeededFuture(Map.of());
+        }
+        KeyTexts keys = new KeyTexts(ledger, KeyPath.parse(path));
+        Runnable cancel = ledger.ports.loop().schedule(waitMs, keys::end);
+        keys.read(ids);
+        return keys.done.future().andThen(ended -> cancel.run());
+    }
+
+    static Future<PendingPage> addTo(PendingPage page, Ledger ledger, Group group) {
+        return of(
+                        ledger,
+                        group,
+                        page.events().stream().map(PendingPage.Event::id).toList(),
+                        WAIT_MS)
+                .map(keys -> new PendingPage(
+                        page.generation(),
+                        page.events().stream()
+                                .map(event -> event.withKey(keys.get(event.id())))
+                                .toList(),
+                        page.more()));
+    }
+
+    private void read(List<Position> ids) {
+        if (ids.isEmpty() || done.future().isComplete()) {
+            end();
+            return;
+        }
+        ledger.withPage(
+                        0,
+                        false,
+                        room -> Fetch.quietly(ledger, ids.subList(0, Math.min(IDS_AT_ONCE, ids.size())), room))
+                .onFailure(away -> end())
+                .onSuccess(found -> {
+                    found.events.forEach((id, event) -> note(id, event.chunk(), event.from()));
+                    List<Position> rest = ids.subList(found.events.size() + found.gone.size(), ids.size());
+                    ledger.ports.loop().postInTurn(() -> read(rest));
+                });
+    }
+
+    private void note(Position id, Chunk chunk, int index) {
+        String type = chunk.type(index);
+        int start = chunk.payloadStart(index);
+        int length = chunk.payloadLength(index);
+        String text = path.value(type, chunk.slab(), start, length, GroupLimits.NAME_BYTES_MAX);
+        if (text != null && path.key(type, chunk.slab(), start, length) != KeyPath.NONE) {
+            texts.put(id, text);
+        }
+    }
+
+    private void end() {
+        done.tryComplete(Map.copyOf(texts));
+    }
+}
