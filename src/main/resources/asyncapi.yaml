@@ -56,7 +56,7 @@ channels:
             on_gap:
               description: What to do when events are missing; tell it and go on, or close.
               type: string
-              enum: [continue, close]
+              enum: [continue, close, stop]
               default: continue
             slow:
               description: What to do when the client takes events too slowly. `archive` loses nothing, `skip` jumps to the newest event.
@@ -427,7 +427,7 @@ components:
           filter: {type: string, minLength: 1, maxLength: 1024}
           view: {type: string, enum: [live, sealed]}
           slow: {type: string, enum: [archive, skip, close]}
-          on_gap: {type: string, enum: [continue, close]}
+          on_gap: {type: string, enum: [continue, close, stop]}
     unsubscribe:
       summary: End a subscription.
       payload:

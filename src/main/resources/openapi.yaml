@@ -366,7 +366,7 @@ paths:
         - name: on_gap
           in: query
           description: What to do if events behind `after` were removed. `continue` begins at the earliest one and lists the gap.
-          schema: {type: string, enum: [fail, continue, close], default: fail}
+          schema: {type: string, enum: [fail, continue, close, stop], default: fail}
         - $ref: '#/components/parameters/control'
         - name: tail
           in: query
@@ -2044,7 +2044,7 @@ components:
         filter: {type: string, minLength: 1, maxLength: 1024}
         view: {type: string, enum: [live, sealed]}
         slow: {type: string, enum: [archive, skip, close]}
-        on_gap: {type: string, enum: [continue, close]}
+        on_gap: {type: string, enum: [continue, close, stop]}
 
     Page:
       type: object

@@ -21,7 +21,7 @@ final class ErasureText {
         JsonObject singles = new JsonObject();
         erasure.singles().forEach((id, stamp) -> singles.put(id.entryId(), stamp));
         Erasure.Horizon horizon = erasure.horizon();
-        return new JsonObject()
+        JsonObject json = new JsonObject()
                 .put("through", horizon.last().entryId())
                 .put("events", horizon.events())
                 .put("next", horizon.next().entryId())
@@ -29,6 +29,9 @@ final class ErasureText {
                 .put("singles", singles)
                 .put("swept", erasure.swept())
                 .put("since", erasure.sinceMs());
+        JsonObject proofs = new JsonObject();
+        erasure.proofs().forEach((id, cursor) -> proofs.put(id.entryId(), cursor));
+        return proofs.isEmpty() ? json : json.put("proofs", proofs);
     }
 
     static Erasure of(@Nullable JsonObject json) {
@@ -38,6 +41,9 @@ final class ErasureText {
         NavigableMap<Position, Long> singles = new TreeMap<>();
         json.getJsonObject("singles", new JsonObject())
                 .forEach(one -> singles.put(Position.ofEntryId(one.getKey()), ((Number) one.getValue()).longValue()));
+        NavigableMap<Position, String> proofs = new TreeMap<>();
+        json.getJsonObject("proofs", new JsonObject())
+                .forEach(one -> proofs.put(Position.ofEntryId(one.getKey()), (String) one.getValue()));
         return new Erasure(
                 new Erasure.Horizon(
                         Position.ofEntryId(json.getString("through", "")),
@@ -45,6 +51,7 @@ final class ErasureText {
                         Position.ofEntryId(json.getString("next", "")),
                         json.getLong("stamp", 0L)),
                 singles,
+                proofs,
                 json.getLong("swept", 0L),
                 json.getLong("since", 0L));
     }

@@ -77,7 +77,10 @@ final class Copies {
         for (Slice slice : page.events()) {
             Chunk chunk = slice.chunk();
             for (int i = slice.from(); i < slice.to(); i++) {
-                Cursor cursor = CopyFormat.cursorOf(chunk.slab(), chunk.payloadStart(i), chunk.payloadLength(i));
+                String proof = collection.erasure().proofs().get(chunk.position(i));
+                Cursor cursor = proof != null
+                        ? Cursor.parseOrNull(proof)
+                        : CopyFormat.cursorOf(chunk.slab(), chunk.payloadStart(i), chunk.payloadLength(i));
                 if (cursor != null) {
                     (loaded == null ? positions : loaded).raise(cursor.generation(), cursor.position());
                 }

@@ -10,6 +10,7 @@ import io.vertx.core.Future;
 import io.vertx.core.Promise;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Objects;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.Supplier;
 import java.util.function.UnaryOperator;
@@ -172,6 +173,11 @@ public final class ShardCollections implements Copying {
         return collector == null
                 ? Future.succeededFuture(Collected.unknown(obstacle))
                 : onLoop(() -> collector.await(waitMs));
+    }
+
+    /** The source's cursor in the payload of a copy; empty if there is none. */
+    public static String proofOf(byte[] copy) {
+        return Objects.toString(CopyFormat.cursorOf(copy, 0, copy.length), "");
     }
 
     /** Age of the oldest waiting work. */

@@ -29,8 +29,11 @@ public final class Hiding implements EraseCalls {
 
     private final ErasePorts ports;
     private final Sweeper sweeper;
+    private final Function<byte[], String> proofOf;
 
-    public Hiding(ErasePorts ports, Sweeper sweeper) {
+    /** @param proofOf gives the source's cursor in the payload of a collection's copy */
+    public Hiding(ErasePorts ports, Sweeper sweeper, Function<byte[], String> proofOf) {
+        this.proofOf = proofOf;
         this.ports = ports;
         this.sweeper = sweeper;
     }
@@ -145,7 +148,12 @@ public final class Hiding implements EraseCalls {
                                     throw conflict("a finish or a notice can't be erased");
                                 }
                                 return keep(stream, event)
-                                        .compose(kept -> revise(stream, erasure -> withSingle(erasure, event)));
+                                        .compose(kept -> revise(
+                                                stream,
+                                                erasure -> stream.settings().isCollection()
+                                                        ? withSingle(erasure, event)
+                                                                .withProof(event, proofOf.apply(found.payload()))
+                                                        : withSingle(erasure, event)));
                             });
         });
     }

@@ -14,12 +14,18 @@ import java.util.TreeMap;
  * The events that were erased in a stream. Each erasure has a <b>stamp</b>: its time in Unix milliseconds, made to rise strictly. Immutable.
  *
  * @param singles events above the horizon, with their stamps
+ * @param proofs in a collection, the cursors in its sources that these events had. Without them, a restore would copy the events again
  * @param swept no file has the payloads of the erasures up to this stamp
  * @param sinceMs stamp of the oldest erasure that isn't swept, or an earlier one; 0 if there is none
  */
-public record Erasure(Horizon horizon, NavigableMap<Position, Long> singles, long swept, long sinceMs) {
+public record Erasure(
+        Horizon horizon,
+        NavigableMap<Position, Long> singles,
+        NavigableMap<Position, String> proofs,
+        long swept,
+        long sinceMs) {
     public static final Erasure NONE =
-            new Erasure(new Horizon(Position.ZERO, 0, Position.ZERO, 0), new TreeMap<>(), 0, 0);
+            new Erasure(new Horizon(Position.ZERO, 0, Position.ZERO, 0), new TreeMap<>(), new TreeMap<>(), 0, 0);
 
     private static final byte[] BLANK = "{\"erased\":true}".getBytes(StandardCharsets.US_ASCII);
 
@@ -75,6 +81,7 @@ public record Erasure(Horizon horizon, NavigableMap<Position, Long> singles, lon
                 ? new Erasure(
                         new Horizon(last, events, next, stamp),
                         new TreeMap<>(singles.tailMap(last, false)),
+                        new TreeMap<>(proofs.tailMap(last, false)),
                         swept,
                         isSwept() ? stamp : sinceMs)
                 : this;
@@ -87,19 +94,25 @@ public record Erasure(Horizon horizon, NavigableMap<Position, Long> singles, lon
         long stamp = Math.max(nowMs, stamp() + 1);
         NavigableMap<Position, Long> more = new TreeMap<>(singles);
         more.put(event, stamp);
-        return new Erasure(horizon, more, swept, isSwept() ? stamp : sinceMs);
+        return new Erasure(horizon, more, proofs, swept, isSwept() ? stamp : sinceMs);
+    }
+
+    public Erasure withProof(Position copy, String cursor) {
+        NavigableMap<Position, String> more = new TreeMap<>(proofs);
+        more.put(copy, cursor);
+        return new Erasure(horizon, singles, more, swept, sinceMs);
     }
 
     /** Notes the event after a horizon, unless the horizon has moved. */
     public Erasure followedBy(Position last, Position next) {
         return last.equals(through())
-                ? new Erasure(new Horizon(last, horizon.events, next, horizon.stamp), singles, swept, sinceMs)
+                ? new Erasure(new Horizon(last, horizon.events, next, horizon.stamp), singles, proofs, swept, sinceMs)
                 : this;
     }
 
     /** @param beganMs time at which the sweep took the erasures up to that stamp */
     public Erasure sweptThrough(long stamp, long beganMs) {
-        return new Erasure(horizon, singles, stamp, stamp() > stamp ? beganMs : 0);
+        return new Erasure(horizon, singles, proofs, stamp, stamp() > stamp ? beganMs : 0);
     }
 
     /** The erasures of two members of a spread stream, as those of one stream that is still to be swept. */
@@ -117,6 +130,7 @@ public record Erasure(Horizon horizon, NavigableMap<Position, Long> singles, lon
                         Position.ZERO,
                         Math.max(horizon.stamp, other.horizon.stamp)),
                 both,
+                NONE.proofs,
                 0,
                 Math.max(stamp(), other.stamp()));
     }

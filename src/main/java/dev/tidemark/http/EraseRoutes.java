@@ -10,6 +10,7 @@ import dev.tidemark.read.Seam;
 import io.vertx.core.Future;
 import java.time.Instant;
 import java.util.List;
+import java.util.stream.Collectors;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -57,7 +58,12 @@ final class EraseRoutes {
             if (!result.collections().isEmpty()) {
                 json.ascii(",\"hint\":")
                         .string("collections keep their copies; erase them too in: "
-                                + String.join(", ", result.collections()));
+                                + result.collections().stream()
+                                        .map(one -> exchange.caller().mayRead(new StreamName(one))
+                                                ? one
+                                                : "one that this token may not read")
+                                        .distinct()
+                                        .collect(Collectors.joining(", ")));
             }
             exchange.json(200, json.ascii("}"));
         });

@@ -1,5 +1,6 @@
 package dev.tidemark.read;
 
+import dev.tidemark.event.ReservedType;
 import dev.tidemark.event.chunk.Slice;
 import dev.tidemark.event.id.Gap;
 import dev.tidemark.event.id.Position;
@@ -30,13 +31,15 @@ public record Unread(int count, boolean complete) {
     Future<Unread> and(Reads.Scan scan, Position through, boolean fromEarliest) {
         return scan.next(MAX - count, PAGE_BYTES).compose(page -> {
             int sum = count;
+            boolean hasNotice = false;
             for (Slice slice : page.events()) {
                 for (int i = slice.from(); i < slice.to(); i++) {
                     sum += slice.chunk().position(i).isAfter(through) ? 0 : 1;
+                    hasNotice |= ReservedType.isNotice(slice.chunk().type(i));
                 }
             }
             boolean isWhole = page.gaps().stream().allMatch(gap -> fromEarliest && gap.reason() == Gap.Reason.EXPIRED);
-            Unread all = new Unread(sum, complete && page.complete() && isWhole);
+            Unread all = new Unread(sum, complete && page.complete() && isWhole && !hasNotice);
             return page.end() || sum >= MAX || !page.complete()
                     ? Future.succeededFuture(all)
                     : all.and(scan, through, fromEarliest);

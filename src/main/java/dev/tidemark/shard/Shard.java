@@ -220,7 +220,7 @@ public final class Shard {
                 new VertxLoops(vertx),
                 clock);
         sweeper = new Sweeper(erasing);
-        hiding = new Hiding(erasing, sweeper);
+        hiding = new Hiding(erasing, sweeper, ShardCollections::proofOf);
         aging = new Aging(erasing, hiding);
         lives = new LifeRound(
                 streams.lifetimes,

@@ -94,6 +94,16 @@ class ErasingIT {
     }
 
     @Test
+    void aNewReaderOfAnEmptiedStreamMissesNothing() {
+        DurableAt stream = new DurableAt(server.url(), "emptied");
+        stream.put(DurableAt.JSON, "[1,2]").expect(201);
+        assertEquals(200, delete("emptied", "/events?to=2080-01-01"));
+        String next = stream.get("offset=-1").header("Stream-Next-Offset");
+        api.append("emptied", List.of("3"));
+        assertEquals("[3]", stream.get("offset=" + next).expect(200).text());
+    }
+
+    @Test
     void anOldTagGetsTheNewData() {
         DurableAt stream = new DurableAt(server.url(), "tagged");
         stream.put(DurableAt.JSON, "[1,2,3]").expect(201);

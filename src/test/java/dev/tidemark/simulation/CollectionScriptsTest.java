@@ -11,6 +11,8 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import dev.tidemark.event.id.EventId;
+import dev.tidemark.event.id.Position;
 import dev.tidemark.event.id.Problem;
 import dev.tidemark.event.id.StreamName;
 import dev.tidemark.group.GroupId;
@@ -20,6 +22,7 @@ import dev.tidemark.group.Take;
 import dev.tidemark.group.Taken;
 import dev.tidemark.ingest.ProducerHeaders;
 import dev.tidemark.livelog.FakeLiveLog;
+import dev.tidemark.read.Unread;
 import dev.tidemark.read.View;
 import dev.tidemark.simulation.machine.World;
 import io.vertx.core.Future;
@@ -256,6 +259,39 @@ class CollectionScriptsTest {
     }
 
     @Test
+    void anErasedCopyStaysErasedWithoutACheckpoint() throws Exception {
+        play(SERVER, FOLDERS + " erase_within=1m", s -> {
+            collect(s);
+            s.append("o/1", "a");
+            s.append("o/1", "secret");
+            assertCopies(s, "a secret");
+            s.call(backend -> backend.erasures()
+                    .event(ALL, ErasingClient.text(s.kept("all").newest())));
+            s.run(60_000);
+            s.delete(ALL.checkpoints().value());
+            s.stopAndStart();
+            s.append("o/1", "b");
+            assertCopies(s, "a null b");
+        });
+    }
+
+    @Test
+    void aNewGenerationIsCopiedFromItsBeginningAlsoWithOlderIds() throws Exception {
+        play(SERVER, "", s -> {
+            collect(s);
+            s.append("o/1", "a");
+            assertCopies(s, "a");
+            s.delete("o/1");
+            s.create("o/1", Map.of());
+            String old = "{\"id\":\"" + EventId.of(new Position(EventId.EPOCH_MS + 1, 0)) + "\",\"data\":\"b\"}";
+            s.call(s.appending("o/1", "application/vnd.tidemark.events+ndjson", old, ProducerHeaders.NONE));
+            assertCopies(s, "a b");
+            s.killAndStart();
+            assertCopies(s, "a b");
+        });
+    }
+
+    @Test
     void anInterimOwnerCopiesNothingAndDeletesNoSource() throws Exception {
         play(CLUSTER, YOUNG, s -> {
             collect(s);
@@ -315,6 +351,16 @@ class CollectionScriptsTest {
                     ? assertThrows(Problem.class, take::get).detail()
                     : ScriptedClient.texts(take.get().events()).toString();
             assertTrue(told.contains("o/1") && told.contains("lost"), told);
+        });
+    }
+
+    @Test
+    void anUnreadCountAcrossANoticeIsNotComplete() throws Exception {
+        play(SERVER, "", s -> {
+            collectALoss(s);
+            assertEquals(
+                    new Unread(3, false),
+                    s.call(backend -> backend.reads().unread(ALL, null, Position.MAX, View.LIVE)));
         });
     }
 

@@ -83,6 +83,8 @@ final class History {
     boolean isGone;
     /** True if a deletion had no response, or the record may be lost. */
     boolean mayBeGone;
+    /** True once a client has asked for the deletion. */
+    boolean isDeletionSent;
     /** True if the deletion may be lost. */
     boolean mayReturn;
 

@@ -187,6 +187,10 @@ final class Model {
         boolean onlyTier = diskToo || plan.inCluster();
         sent.values().forEach(events -> events.values().forEach(event -> event.mayBeLost |= event.id == null));
         for (History stream : all()) {
+            if (stream.isDeletionSent && stream.kind.members() > 1) {
+                // The head may forget a deletion that other members have carried out.
+                stream.events.values().forEach(event -> event.mayBeLost = true);
+            }
             stream.mayHaveGap = true;
             stream.folded = onlyTier ? stream.copied : stream.folded;
             stream.events.tailMap(stream.folded, false).values().forEach(event -> event.mayBeLost |= !event.isCopied);

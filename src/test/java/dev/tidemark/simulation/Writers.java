@@ -121,6 +121,7 @@ final class Writers {
     }
 
     Future<?> delete(History stream) {
+        stream.isDeletionSent = true;
         stream.mayBeGone = true;
         return site.send(
                         stream.kind.stream,

@@ -7,7 +7,6 @@ import dev.tidemark.event.chunk.Chunk;
 import dev.tidemark.event.chunk.Slice;
 import dev.tidemark.event.id.Gap;
 import dev.tidemark.event.id.Generation;
-import dev.tidemark.event.id.Position;
 import dev.tidemark.event.id.Problem;
 import dev.tidemark.http.exchange.Exchange;
 import dev.tidemark.ingest.DurableWrites;
@@ -61,7 +60,7 @@ final class Reader {
         type = DurableWrites.typeOf(stream);
         isJson = type.equals(ContentType.JSON);
         fromEarliest = start == null;
-        offset = start == null ? Offset.at(generation, Position.ZERO) : start;
+        offset = start == null ? Offset.at(generation, stream.erasure().through()) : start;
     }
 
     Offset offset() {

@@ -289,7 +289,9 @@ public final class FollowRoutes {
                 after == null && tail < 0 ? "latest" : after,
                 resume == null ? tail : -1,
                 parameters.view(),
-                parameters.choice("on_gap", "continue", "continue", "close").equals("close"),
+                !parameters
+                        .choice("on_gap", "continue", "continue", "close", "stop")
+                        .equals("continue"),
                 Slow.valueOf(slow.toUpperCase(Locale.ROOT)));
     }
 

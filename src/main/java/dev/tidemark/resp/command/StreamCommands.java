@@ -120,12 +120,22 @@ final class StreamCommands {
                 .compose(length -> first.counted()
                         .compose(counted -> last.counted())
                         .compose(counted -> ports.keyspace().added(name))
-                        .compose(added -> answer.then(groupsOf(name), groups -> {
-                            figures(answer.out, added, length, first.firstId(), last.lastId(), full);
-                            return full
-                                    ? writeFull(answer, first, groups, count)
-                                    : writeShort(answer, first, last, groups.size());
-                        })));
+                        .compose(added -> (length == 0 && added > 0
+                                        ? lastErased(name)
+                                        : Future.succeededFuture(last.lastId()))
+                                .compose(lastId -> answer.then(groupsOf(name), groups -> {
+                                    figures(answer.out, added, length, first.firstId(), lastId, full);
+                                    return full
+                                            ? writeFull(answer, first, groups, count)
+                                            : writeShort(answer, first, last, groups.size());
+                                }))));
+    }
+
+    private Future<String> lastErased(StreamName name) {
+        return ports.reads()
+                .seam(name)
+                .map(seam ->
+                        (seam.erased() == null ? Position.ZERO : seam.erased().through()).entryId());
     }
 
     private static long fullCount(Request request) {

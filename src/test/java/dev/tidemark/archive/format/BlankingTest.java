@@ -68,8 +68,8 @@ class BlankingTest {
             for (int i = old + 2; i < events.size() - 1; i += 2) {
                 singles.put(events.get(i).id(), 1L);
             }
-            Erasure erasure =
-                    new Erasure(new Erasure.Horizon(events.get(old).id(), 0, Position.ZERO, 1), singles, 0, 1);
+            Erasure erasure = new Erasure(
+                    new Erasure.Horizon(events.get(old).id(), 0, Position.ZERO, 1), singles, new TreeMap<>(), 0, 1);
             byte[] bytes = Blanking.of(Arrays.copyOf(codec.bytes(), codec.length()), erasure);
             Excerpt blanked = new Excerpt();
             assertEquals(bytes.length, blanked.load(bytes, 0));
