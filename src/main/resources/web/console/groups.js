@@ -3,6 +3,7 @@
 // @ts-expect-error The build puts lit-html there.
 import { html, nothing, svg } from '../lit-html/lit-html.js';
 import { json, streamPath } from './api.js';
+import { delayed } from './delayed.js';
 import { count, duration, events, timeOf } from './format.js';
 import { DeadLetters } from './letters.js';
 import { changed } from './place.js';
@@ -69,7 +70,7 @@ export class Groups {
   /** @type {Group[]} */
   #groups = [];
   #chosen = '';
-  /** @type {{name: string, consumers: Consumer[]} | null} */
+  /** @type {{name: string, consumers: Consumer[], delays: string} | null} */
   #opened = null;
   /** @type {DeadLetters | null} */
   #letters = null;
@@ -118,8 +119,8 @@ export class Groups {
     this.#groups = (await json(streamPath(this.stream, '/groups'))).groups;
     const name = this.#chosen;
     if (this.#groups.some(({ group }) => group === name)) {
-      const [{ consumers }] = await Promise.all([json(this.#path(name)), this.#letters?.load(this.#lettersAfter)]);
-      this.#opened = { name, consumers };
+      const [{ consumers }, delays] = await Promise.all([json(this.#path(name)), delayed(this.#path(name)), this.#letters?.load(this.#lettersAfter)]);
+      this.#opened = { name, consumers, delays };
     }
   }
 
@@ -181,6 +182,7 @@ export class Groups {
         <a class="close" href=${changed({ group: '', letters: '' })} aria-label="Close">×</a>
       </header>
       <p class="facts">${settings.map(([name, value]) => html`<span>${name} <b>${String(value)}</b></span>`)}</p>
+      ${opened?.delays ? html`<p>${opened.delays}</p>` : nothing}
       ${opened ? consumers(opened.consumers) : nothing}
       ${this.#letters?.view(group.dead)}
     </div>`;

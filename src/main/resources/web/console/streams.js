@@ -7,6 +7,7 @@ import { Newest } from './newest.js';
 import { pager } from './pager.js';
 import { changed, go, link, replace } from './place.js';
 import { Poll } from './poll.js';
+import { COMPARED_MAX, quietest } from './quietest.js';
 import { Rates } from './rates.js';
 import { FolderSizes } from './sizes.js';
 import { axis, legend, scaleFor, tide } from './tide.js';
@@ -32,14 +33,14 @@ export class StreamsScreen {
     ];
   }
 
-  go({ filter = '', from = '', prefix = '', create }) {
+  go({ filter = '', from = '', prefix = '', order = '', create }) {
     this.#creating = create !== undefined;
-    if (this.poll && filter === this.filter && from === this.from && prefix === this.prefix) {
+    if (this.poll && filter === this.filter && from === this.from && prefix === this.prefix && order === this.order) {
       return;
     }
-    Object.assign(this, { filter, from, prefix });
+    Object.assign(this, { filter, from, prefix, order });
     this.poll?.close();
-    this.poll = new Poll(1000, () => this.#load(filter, from, prefix), this.draw);
+    this.poll = new Poll(order ? 10_000 : 1000, () => this.#load(filter, from, prefix, order), this.draw);
   }
 
   close() {
@@ -48,11 +49,11 @@ export class StreamsScreen {
   }
 
   /** A filter looks into all folders below. */
-  async #load(filter, from, prefix) {
+  async #load(filter, from, prefix, order) {
     const which = filter ? { contains: filter } : { delimiter: '/' };
     const query = new URLSearchParams({ seam: true, limit: PAGE, ...which, ...(prefix && { prefix }), ...(from && { after: from }) });
-    const page = await json(`v1/streams?${query}`);
-    if (filter === this.filter && from === this.from && prefix === this.prefix) {
+    const page = await (order ? quietest(query) : json(`v1/streams?${query}`));
+    if (filter === this.filter && from === this.from && prefix === this.prefix && order === this.order) {
       page.streams.filter(stream => !stream.missing_members).forEach(stream => this.#rates.note(stream.stream, stream.appended));
       const isNew = this.#page?.prefix !== prefix;
       this.#page = { prefixes: [], ...page, prefix };
@@ -70,12 +71,13 @@ export class StreamsScreen {
           type="search" class="filter" placeholder="Filter by name" aria-label="Filter by name" .value=${this.filter}
           @input=${event => replace(changed({ filter: event.target.value, from: '' }))}>
         <a class="button" role="button" href=${changed({ create: 'stream' })}>New stream</a>
+        <a class="button order" role="button" href=${changed({ order: this.order ? '' : 'quietest', from: '' })}>${this.order ? 'By name' : 'Quietest first'}</a>
       </div>
       ${this.#creating ? this.#newStream() : nothing}
       ${this.poll.failure ? html`<p class="trouble" role="alert">${this.poll.failure.message}</p>` : nothing}
       ${this.#page?.missing_shards ? html`<p class="trouble" role="alert">Streams may be missing here: a part of the cluster has no node now.</p>` : nothing}
       ${streams.length > 0 || this.#page?.prefixes.length > 0 ? this.#table(streams) : this.#none()}
-      ${pager('from', this.#page?.next, `Next ${PAGE}`)}
+      ${pager('from', this.#page?.next, `Next ${count(this.order ? COMPARED_MAX : PAGE)}`)}
     `;
   }
 

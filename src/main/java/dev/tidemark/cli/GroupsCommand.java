@@ -69,14 +69,25 @@ final class GroupsCommand implements Runnable {
         return server.ask(client -> talk.apply(client.group(named.stream(), named.group())));
     }
 
-    @Command(description = "List the groups of a stream, and how far each is behind.", mixinStandardHelpOptions = true)
+    @Command(
+            description = "List the groups of a stream or of all streams, and how far each is behind.",
+            mixinStandardHelpOptions = true)
     void list(
             @Option(
                             names = "--wide",
                             description =
                                     "Add the age of the oldest pending event, the waiting events and the order key (default on a terminal).")
                     boolean wide,
-            @Parameters(paramLabel = "STREAM", description = "Name of the stream.") String stream) {
+            @Parameters(paramLabel = "STREAM", description = "Name of the stream; all by default.", arity = "0..1")
+                    @Nullable
+                    String stream) {
+        if (stream == null) {
+            if (wide) {
+                throw CommandFailure.usage("--wide needs a STREAM");
+            }
+            AllGroups.print(server, terminal);
+            return;
+        }
         String name = Arguments.stream(stream);
         terminal.print(
                 GroupList.groups(server.ask(client -> client.groupStatuses(name)), wide || terminal.outIsTerminal()));

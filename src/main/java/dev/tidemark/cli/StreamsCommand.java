@@ -145,7 +145,14 @@ final class StreamsCommand implements Runnable {
                             index = "1..*",
                             arity = "0..*",
                             paramLabel = "KEY=VALUE",
-                            description = "A setting, such as live_max_events=1000; null resets it.")
+                            description = {
+                                "A setting; null resets it. Common ones:",
+                                "event_max_age=30d erases older events",
+                                "archive_max_bytes=10GiB limits the disk space",
+                                "expire_after=24h deletes a stream without appends",
+                                "live_max_events=1000 limits the events in Redis",
+                                "collect=orders/ copies all streams of a prefix"
+                            })
                     @Nullable
                     List<String> more) {
         List<String> written = new ArrayList<>(set == null ? List.of() : set);

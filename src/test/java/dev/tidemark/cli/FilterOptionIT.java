@@ -410,4 +410,15 @@ class FilterOptionIT {
             }
         }
     }
+
+    @Test
+    void aFilterOnThePrintedFormGetsAHintIfNothingMatches() {
+        client.producer("wrapped").append(NewEvent.json("{\"n\":1,\"data\":{\"n\":2}}"));
+        for (String line : List.of("read wrapped", "tail wrapped")) {
+            assertEquals(List.of(1), printed("@.data.n == 2", line));
+            Run run = new Run();
+            assertEquals(0, command(run, SERVER.url(), "@.data.n == 1", line));
+            assertTrue(run.err().contains("@ is the payload"), run::err);
+        }
+    }
 }

@@ -50,6 +50,7 @@ class UsageTest {
         append s --follow-file /x --state /x.state | --state: /x.state is the log, or has the name of a rotated one
         append s --retry-for ever              | --retry-for: 'ever' isn't a duration
         append s --buffer 0B                   | --buffer: allowed is 1B to
+        append s {"a":1}                       | there is no file {"a":1}; to append an event, pipe it in
         append s /no/such/file                 | there is no file /no/such/file
         append s /                             | / is a directory
         streams create s --set x               | 'x' isn't KEY=VALUE

@@ -295,6 +295,7 @@ class WorkersIT {
             List<String> list = said("groups", "list", "managed");
             assertEquals("GROUP CONSUMERS BEHIND LAG PENDING DEAD MISSED", list.get(0));
             assertTrue(list.get(1).matches("g 1 1 \\d+[sm] 0 2 0"), list::toString);
+            assertTrue(said("groups", "list").contains("managed g 1 1 0 2 0"));
             assertTrue(said("groups", "show", "managed", "g").contains(" \"ordered\": true,"));
             List<String> dead = said("groups", "show", "managed", "g", "--dead");
             assertTrue(dead.size() == 3 && dead.get(1).matches("EVT\\w{11} dead 1 \\d+[sm] a too old"), dead::toString);

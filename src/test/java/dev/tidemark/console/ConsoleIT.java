@@ -112,6 +112,21 @@ class ConsoleIT {
     }
 
     @Test
+    void theQuietestStreamComesFirstAndItsGroupShowsDelays() throws Exception {
+        append("sensors/z", 0, 2);
+        append("sensors/a", 0, 1);
+        GroupCaller group = new GroupCaller(SERVER.api(), "sensors/z", "later");
+        assertEquals(201, group.put("").status());
+        group.settle("release", "w", group.take("w", 1, "10s"), ",'delay':'5h'");
+        open("#prefix=sensors/");
+        page.awaits("document.querySelector('.streams tbody a')?.title === 'sensors/a'");
+        page.click(".order");
+        page.awaits("document.querySelector('.streams tbody a')?.title === 'sensors/z'");
+        open("#stream=sensors/z&group=later");
+        page.awaitText("Delayed: 1 of 1 pending. The next of these is due in ");
+    }
+
+    @Test
     void aFolderShowsItsFleetAndACopyItsSource() throws Exception {
         append("fleet/a", 0, BATCH);
         append("fleet/b", 0, 1);

@@ -33,7 +33,11 @@ class SurfaceTest {
     void nothingThatAReleaseOfferedIsChangedOrGone(Path release) throws IOException {
         List<String> gone = new ArrayList<>(Files.readAllLines(release.resolve(Release.SURFACE)));
         assertFalse(gone.isEmpty());
-        gone.removeAll(Surface.lines());
+        var offered = Surface.lines();
+        gone.removeAll(offered);
+        // A command's argument may become optional. Its own line shows that it is still taken.
+        gone.removeIf(line ->
+                line.startsWith("command ") && offered.contains(line.replace(" demands [argument]", " demands []")));
         assertEquals(List.of(), gone, "add something new instead, and keep these");
     }
 

@@ -19,7 +19,7 @@ final class EventPrinter {
 
     private final Terminal terminal;
     private final EventForm form;
-    private final boolean searches;
+    private final @Nullable String filter;
     /** Null unless the output has several streams. */
     private @Nullable String stream;
 
@@ -28,14 +28,14 @@ final class EventPrinter {
     private long printedMax = Long.MAX_VALUE;
 
     EventPrinter(Terminal terminal, EventForm form) {
-        this(terminal, form, false);
+        this(terminal, form, null);
     }
 
-    /** @param searches true if the next event of a range may take long, so that none must wait for it in a buffer */
-    EventPrinter(Terminal terminal, EventForm form, boolean searches) {
+    /** @param filter null for none. With one, the next event of a range may take long, so none must wait for it in a buffer */
+    EventPrinter(Terminal terminal, EventForm form, @Nullable String filter) {
         this.terminal = terminal;
         this.form = form;
-        this.searches = searches;
+        this.filter = filter;
     }
 
     /** A printer that names the stream in each line and note. */
@@ -64,7 +64,7 @@ final class EventPrinter {
         try (range) {
             while (range.hasNext()) {
                 print(range.next());
-                if (searches && !range.ready()) {
+                if (filter != null && !range.ready()) {
                     terminal.flush();
                 }
                 if (!terminal.outIsTerminal()) {
@@ -77,6 +77,15 @@ final class EventPrinter {
             terminal.clearProgress();
             terminal.flush();
             noteIncomparable(range.incomparable());
+        }
+        explainNoMatch();
+    }
+
+    /** Printed events have their payload in {@code data}, which suggests the wrong path. */
+    private void explainNoMatch() {
+        if (printed == 0 && filter != null && filter.contains("@.data.")) {
+            terminal.note(
+                    "nothing matched. @ is the payload, which is printed as \"data\": except in a collection, try @.name for @.data.name");
         }
     }
 
@@ -118,6 +127,7 @@ final class EventPrinter {
         found.tail().events().forEach(this::print);
         terminal.flush();
         noteIncomparable(found.incomparable());
+        explainNoMatch();
     }
 
     void noteIncomparable(long events) {

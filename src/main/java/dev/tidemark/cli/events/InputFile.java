@@ -102,7 +102,10 @@ final class InputFile {
             return terminal.in();
         }
         if (Files.notExists(path(name))) {
-            throw CommandFailure.usage("there is no file " + name);
+            String hint = name.matches("(?s)[{\\[\"].*|[^./]*")
+                    ? "; to append an event, pipe it in: echo '{\"n\":1}' | tidemark append STREAM"
+                    : "";
+            throw CommandFailure.usage("there is no file " + name + hint);
         }
         return new FileInputStream(path(name).toFile());
     }

@@ -50,7 +50,7 @@ public final class ReadCommand extends StreamCommand {
 
     @Override
     public void run() {
-        EventPrinter printer = new EventPrinter(terminal, output, filter.text() != null);
+        EventPrinter printer = new EventPrinter(terminal, output, filter.text());
         String name = Arguments.stream(stream);
         if (follow) {
             if (before != null || to != null || limit != null || reverse) {

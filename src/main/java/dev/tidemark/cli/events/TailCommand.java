@@ -112,7 +112,7 @@ public final class TailCommand implements Runnable {
         }
         String name = Arguments.stream(streams.get(0));
         String condition = filter.text();
-        EventPrinter printer = new EventPrinter(terminal, output, condition != null);
+        EventPrinter printer = new EventPrinter(terminal, output, condition);
         if (!follow) {
             start.await(server, name, terminal);
         }

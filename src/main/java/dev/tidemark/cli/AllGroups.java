@@ -1,0 +1,55 @@
+package dev.tidemark.cli;
+
+import dev.tidemark.cli.terminal.CommandFailure;
+import dev.tidemark.cli.terminal.ServerOptions;
+import dev.tidemark.cli.terminal.Terminal;
+import dev.tidemark.client.wire.JsonFields;
+import java.util.Locale;
+import java.util.Map;
+
+/** {@code groups list} without a stream. Prints page by page, and wakes no stream. */
+final class AllGroups {
+    private AllGroups() {}
+
+    /** @throws CommandFailure after the last page, if groups are missing */
+    static void print(ServerOptions server, Terminal terminal) {
+        boolean whole = true;
+        String after = null;
+        do {
+            Map<String, String> query = after == null ? Map.of() : Map.of("after", after);
+            JsonFields page = server.ask(client -> JsonFields.of(StreamsCommand.call(client, "GET", query, "groups")));
+            if (after == null) {
+                terminal.print(line("STREAM", "GROUP", "CONSUMERS", "BEHIND", "PENDING", "DEAD", "MISSED", ""));
+            }
+            page.objects("groups").forEach(group -> terminal.print(row(group)));
+            terminal.flush();
+            for (JsonFields stream : page.objects("unavailable")) {
+                terminal.note(stream.text("stream", "") + ": " + stream.text("detail", ""));
+                whole = false;
+            }
+            whole &= !page.has("missing_shards");
+            after = page.text("next");
+        } while (after != null);
+        if (!whole) {
+            throw CommandFailure.refused("the list isn't complete, because some streams can't be read now; try again");
+        }
+    }
+
+    private static String row(JsonFields group) {
+        long behind = group.number("behind", -1);
+        return line(
+                group.text("stream", ""),
+                group.text("group", ""),
+                group.number("consumer_count", 0),
+                behind < 0 ? "-" : Long.toString(behind),
+                group.number("pending", 0),
+                group.number("dead", 0),
+                group.number("missed", 0),
+                group.text("trouble", ""));
+    }
+
+    private static String line(Object... columns) {
+        return String.format(Locale.ROOT, "%-24s  %-16s  %9s  %10s  %8s  %8s  %8s  %s", columns)
+                        .stripTrailing() + "\n";
+    }
+}
