@@ -12,6 +12,7 @@ import dev.tidemark.event.id.Position;
 import dev.tidemark.keeper.append.PendingAppend;
 import dev.tidemark.keeper.stripe.AdoptedStripe;
 import dev.tidemark.keeper.stripe.StripeOwner;
+import dev.tidemark.livelog.LiveLogException;
 import dev.tidemark.livelog.StripeAppender;
 import dev.tidemark.runtime.Beats;
 import dev.tidemark.runtime.CallerContext;
@@ -37,12 +38,15 @@ import org.jspecify.annotations.Nullable;
 
 /** The keepers of this process. Places streams on them by hash, and takes calls from any thread to the loop that owns the stripe. */
 public final class KeeperGroup implements Keepers, Appends, SealedChunks, StripeTails {
+    private static final long ROOM_LOOK_MS = 200;
+
     private final Vertx vertx;
     private final CallerContext callers;
     private final Clock clock;
     private final MemoryBudget memory;
     public final KeeperCounters counters = new KeeperCounters();
     private final int count;
+    private final long roomMs;
     private final Function<ArchivedState, Keeper> newKeeper;
 
     /** Empty before the start. */
@@ -62,6 +66,7 @@ public final class KeeperGroup implements Keepers, Appends, SealedChunks, Stripe
         this.clock = clock;
         this.memory = new MemoryBudget(limits.memoryBytesMax(), pool);
         this.count = count;
+        roomMs = limits.roomMs();
         newKeeper = archive -> new Keeper(clock, connector, archive, reservation, limits, memory, counters);
     }
 
@@ -155,6 +160,15 @@ public final class KeeperGroup implements Keepers, Appends, SealedChunks, Stripe
 
     private static AdoptedStripe adopted(Keeper keeper, LiveStream stream) {
         return (AdoptedStripe) keeper.stripe((KeeperStream) stream, 0);
+    }
+
+    @Override
+    public Future<Void> awaitRoom(Throwable failure, long arrivedNs) {
+        return failure.getCause() instanceof LiveLogException refused
+                        && refused.kind() == LiveLogException.Kind.OUT_OF_MEMORY
+                        && clock.monotonicNs() - arrivedNs < (roomMs - ROOM_LOOK_MS) * 1_000_000
+                ? vertx.timer(ROOM_LOOK_MS)
+                : Future.failedFuture(failure);
     }
 
     @Override

@@ -8,6 +8,9 @@ import org.jspecify.annotations.Nullable;
 public interface Keepers {
     Future<Void> open(KeeperStream stream);
 
+    /** Completes when a request that found Redis full may try again. Fails with the same failure for any other, and after {@code memory.append_wait}. */
+    Future<Void> awaitRoom(Throwable failure, long arrivedNs);
+
     /** Opens the acceptance window that the stream got: claimed times count from now on. */
     Future<Void> openWindow(KeeperStream stream);
 

@@ -361,12 +361,19 @@ public final class StreamDirectory implements Streams {
             return Future.failedFuture(
                     Problem.notFound("there is no stream '" + name + "', and streams.auto_create is off"));
         }
+        long arrivedNs = clock.monotonicNs();
         return changes.run(name, () -> {
             KeeperStream meanwhile = find(name);
-            return meanwhile == null
-                    ? create(name, wanted, null).map(Created::stream)
-                    : Future.succeededFuture(meanwhile);
+            return meanwhile == null ? createWithRoom(name, wanted, arrivedNs) : Future.succeededFuture(meanwhile);
         });
+    }
+
+    /** Keeps the name's turn while it waits, so that appends keep their order. */
+    private Future<LiveStream> createWithRoom(StreamName name, Map<Setting, ?> wanted, long arrivedNs) {
+        return create(name, wanted, null)
+                .map(Created::stream)
+                .recover(failure -> keepers.awaitRoom(failure, arrivedNs)
+                        .compose(passed -> createWithRoom(name, wanted, arrivedNs)));
     }
 
     @Override

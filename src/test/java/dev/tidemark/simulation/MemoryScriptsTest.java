@@ -13,6 +13,8 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.tidemark.event.id.Position;
 import dev.tidemark.ingest.ProducerHeaders;
+import dev.tidemark.livelog.FakeLiveLog;
+import dev.tidemark.livelog.LiveLogException;
 import io.vertx.core.Future;
 import java.io.IOException;
 import java.util.List;
@@ -165,6 +167,20 @@ class MemoryScriptsTest {
             s.world.redisReports.isFull = false;
             s.await(append);
             s.assertWhole("s", "first", "x".repeat(20_000));
+        });
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {ShardScene.YOUNG, FOLDERS})
+    void anAppendThatCreatesItsStreamWaitsTooButNotForEver(String settings) throws Exception {
+        play(SERVER, settings + " streams.auto_create=true", s -> {
+            s.world.redis.refuseNext(FakeLiveLog.Command.CREATE_STREAM, LiveLogException.Kind.OUT_OF_MEMORY, 3);
+            s.call(s.appending("s", "text/plain", "a", ProducerHeaders.NONE));
+            s.assertWhole("s", "a");
+            s.world.redis.refuseNext(FakeLiveLog.Command.CREATE_STREAM, LiveLogException.Kind.OUT_OF_MEMORY, 100);
+            Future<?> refused = s.site.owner.send(s.appending("t", "text/plain", "a", ProducerHeaders.NONE));
+            s.run(2_100);
+            assertTrue(refused.failed());
         });
     }
 

@@ -167,7 +167,7 @@ record Plan(
                 "keepers",
                 "2",
                 "streams.auto_create",
-                "false",
+                all.getOrDefault("streams.auto_create", "false"),
                 "limits.event_bytes",
                 "32KiB"));
         if (inCluster()) {
