@@ -29,11 +29,14 @@ import java.util.stream.IntStream;
  */
 record FirstTails(CompareOptions options, boolean idle) {
     private static final int TAIL = 10;
-    private static final int FOLDS = 12;
     private static final int REQUEST_STREAMS = 500;
 
     /** Long enough for all caches to expire, with an {@code idle_after} of a second. */
     private static final long FORGETS_MS = 4_000;
+
+    private int folds() {
+        return idle && options.streams() >= 100 ? 120 : 12;
+    }
 
     private int streams() {
         return (idle ? 3 : 20) * options.streams();
@@ -77,11 +80,11 @@ record FirstTails(CompareOptions options, boolean idle) {
         }
         return String.format(
                 Locale.ROOT,
-                "One tail of %d for each of %,d streams, in random order. Each of the newest %d events had a fold of its own."
+                "One tail of %d for each of %,d streams, in random order. Each of their %d events had a fold of its own."
                         + " `memory.idle_after` is 1 s, so that each pass finds memory empty.\n\n%s",
                 TAIL,
                 streams(),
-                FOLDS,
+                folds(),
                 table);
     }
 
@@ -137,7 +140,7 @@ record FirstTails(CompareOptions options, boolean idle) {
                 .mapToObj(
                         stream -> Redis.command("XREVRANGE", StreamRequests.name(stream), "+", "-", "COUNT", "" + TAIL))
                 .toList());
-        try (RedisServer server = QuietStreams.inRedis(options, streams(), FOLDS)) {
+        try (RedisServer server = QuietStreams.inRedis(options, streams(), folds())) {
             return rate(new ClosedLoop(server.port(), ClosedLoop.Request.inTurn(tails, 1, 1), RespAnswers::new), 1);
         }
     }
@@ -173,14 +176,7 @@ record FirstTails(CompareOptions options, boolean idle) {
     }
 
     private void fill(Tidemark server, Events events) throws IOException, InterruptedException {
-        if (idle) {
-            Ring<byte[]> older = events.lines(100);
-            QuietStreams.each(server, streams(), (http, stream) -> {
-                var unused = http.expect(
-                        201, Http.request("POST", StreamLoad.path(stream), "application/x-ndjson", older.next()));
-            });
-        }
-        for (int round = 0; round < FOLDS; round++) {
+        for (int round = 0; round < folds(); round++) {
             try (Http http = server.connect()) {
                 for (int from = 0; from < streams(); from += REQUEST_STREAMS) {
                     var unused = http.expect(
