@@ -1,6 +1,7 @@
 package dev.tidemark.cli;
 
 import dev.tidemark.cli.terminal.Arguments;
+import dev.tidemark.cli.terminal.CollectionHint;
 import dev.tidemark.cli.terminal.CommandFailure;
 import dev.tidemark.cli.terminal.ServerOptions;
 import dev.tidemark.cli.terminal.Terminal;
@@ -161,6 +162,7 @@ final class StreamsCommand implements Runnable {
         String name = Arguments.stream(stream);
         boolean created = server.ask(client -> client.create(name, settings));
         print(stream + (created ? ": created\n" : ": exists; settings merged\n"));
+        CollectionHint.ofPattern(name).ifPresent(terminal::note);
     }
 
     @Command(description = "Change settings of a stream.", mixinStandardHelpOptions = true)

@@ -2,6 +2,7 @@ package dev.tidemark.cli;
 
 import dev.tidemark.access.Rights;
 import dev.tidemark.access.TokensFile;
+import dev.tidemark.cli.terminal.CollectionHint;
 import dev.tidemark.cli.terminal.CommandFailure;
 import dev.tidemark.cli.terminal.Terminal;
 import dev.tidemark.event.settings.Units;
@@ -20,6 +21,7 @@ import java.util.Collection;
 import java.util.List;
 import java.util.Map;
 import java.util.function.Function;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
@@ -106,6 +108,10 @@ final class TokenCommand implements Runnable {
         terminal.print(token + "\n");
         terminal.flush();
         terminal.note("this is the only time that the token of '" + name + "' is shown");
+        Stream.of(orNone(read), orNone(write), orNone(consume), orNone(manage))
+                .flatMap(List::stream)
+                .distinct()
+                .forEach(prefix -> CollectionHint.ofPattern(prefix).ifPresent(terminal::note));
     }
 
     private static List<String> orNone(@Nullable List<String> prefixes) {

@@ -97,7 +97,8 @@ final class Tries {
                 // Try once more even if the server asks for a longer pause than the caller can wait.
                 long waitMs = Math.min(e.retryAfterMs(), leftMs / 2) + backoff.nextMs();
                 if (leftMs <= waitMs) {
-                    throw e.with(stored, " (given up: no more tries within " + deadline.toMillis() + " ms)");
+                    throw e.with(
+                            stored, " (given up: no more tries within the deadline of " + deadline.toMillis() + " ms)");
                 }
                 pause(waitMs, stored);
             }

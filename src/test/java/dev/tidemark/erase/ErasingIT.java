@@ -104,6 +104,17 @@ class ErasingIT {
     }
 
     @Test
+    void theCommandsNameAWrongIdAndAWildcard() {
+        api.append("here", List.of("1"));
+        String err = Command.against(server.url(), "erase", "here", "--id", "EVT00000000001")
+                .err();
+        assertTrue(err.contains("EVT00000000001") && !err.contains("--yes"), err);
+        assertTrue(Command.against(server.url(), "streams", "create", "p/*", "event_max_age=30d")
+                .err()
+                .contains("no wildcard"));
+    }
+
+    @Test
     void anOldTagGetsTheNewData() {
         DurableAt stream = new DurableAt(server.url(), "tagged");
         stream.put(DurableAt.JSON, "[1,2,3]").expect(201);

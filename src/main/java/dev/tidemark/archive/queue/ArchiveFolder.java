@@ -18,6 +18,8 @@ import org.slf4j.LoggerFactory;
 /** The folder of one stream's incarnation and the roll files in it. All calls block. */
 public final class ArchiveFolder {
     public static final String DAMAGED = ".damaged";
+
+    public static final String EMPTY = ".empty";
     public static final String FOREIGN = ".foreign";
     /** The queue library's table of locks and names. Made anew at every open, so that a dead process's locks don't count. */
     public static final String METADATA = "metadata.cq4t";
@@ -151,7 +153,11 @@ public final class ArchiveFolder {
         Path aside = freeName(file, suffix);
         removals.remove(() -> Files.move(file, aside));
         Disk.REAL.forceDirectory(path);
-        LOG.warn("{} can't be used as it is: kept as {}", file, aside.getFileName());
+        if (suffix.equals(EMPTY)) {
+            LOG.info("{} has no events: kept as {}, which may be deleted", file, aside.getFileName());
+        } else {
+            LOG.warn("{} can't be used as it is: kept as {}", file, aside.getFileName());
+        }
     }
 
     /** Lets another file take the place of a roll file. */

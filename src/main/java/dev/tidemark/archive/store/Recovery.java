@@ -140,7 +140,7 @@ public final class Recovery {
             boolean onlyWaypoint = end.count == 1 && end.sinceWaypoint == 0;
             if (end.count == 0 || onlyWaypoint) {
                 reader.close();
-                folder.moveAside(file, good ? ".empty" : ArchiveFolder.DAMAGED);
+                folder.moveAside(file, good ? ArchiveFolder.EMPTY : ArchiveFolder.DAMAGED);
                 return null;
             }
             if (!good) {

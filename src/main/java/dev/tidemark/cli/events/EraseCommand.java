@@ -56,7 +56,9 @@ public final class EraseCommand extends StreamCommand {
         ReadRange range = time == null
                 ? ReadRange.all().parameter("before", bound)
                 : ReadRange.all().parameter("to", time.toString());
-        String events = id == null ? server.ask(client -> count(client, name, range.takingGaps(gap -> {}))) : "1 event";
+        String events = id == null
+                ? server.ask(client -> count(client, name, range.takingGaps(gap -> {})))
+                : yes ? "1 event" : server.ask(client -> existing(client, name, bound));
         if (!yes
                 && !(terminal.canAsk()
                         && terminal.agrees("Erase " + events + " of '" + Problem.visible(name) + "' for good?"))) {
@@ -68,6 +70,15 @@ public final class EraseCommand extends StreamCommand {
         terminal.print(stream + ": " + events + " erased\n");
         terminal.flush();
         erased.hint().ifPresent(terminal::note);
+    }
+
+    private static String existing(TidemarkClient client, String name, String id) {
+        try {
+            client.call("GET", Map.of(), "streams", name, "events", id).close();
+            return "1 event";
+        } catch (IOException e) {
+            throw CommandFailure.notReachable(CommandFailure.lost(client.toString(), e));
+        }
     }
 
     /** Reads only the range's last millisecond, and lets the server count the rest. */

@@ -1,6 +1,7 @@
 package dev.tidemark.cli.events;
 
 import dev.tidemark.cli.terminal.Arguments;
+import dev.tidemark.cli.terminal.CollectionHint;
 import dev.tidemark.cli.terminal.CommandFailure;
 import dev.tidemark.cli.terminal.ServerOptions;
 import dev.tidemark.cli.terminal.Terminal;
@@ -153,6 +154,9 @@ public final class TailCommand implements Runnable {
         if (start.isGiven() || (!follow && filter.text() != null)) {
             throw CommandFailure.usage(
                     "--after and --from take only one stream, and so does --filter without --follow");
+        }
+        if (isPrefix) {
+            streams.forEach(prefix -> CollectionHint.ofPattern(prefix).ifPresent(terminal::note));
         }
         List<String> names = isPrefix
                 ? List.of()

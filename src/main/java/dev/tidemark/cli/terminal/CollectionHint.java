@@ -1,5 +1,7 @@
 package dev.tidemark.cli.terminal;
 
+import dev.tidemark.event.id.Problem;
+import java.util.Optional;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
@@ -8,6 +10,15 @@ public final class CollectionHint {
     private static final Pattern ABSENT = Pattern.compile("there is no stream '([^'*>#]+?)(?:[*>#]+|(?<=/))'");
 
     private CollectionHint() {}
+
+    /** A note for a name or prefix that ends like a pattern. */
+    public static Optional<String> ofPattern(String text) {
+        return Optional.of(text)
+                .filter(given -> given.endsWith("*"))
+                .map(
+                        given -> "the * in '" + Problem.visible(given)
+                                + "' is no wildcard; a prefix needs none, and streams.rules gives settings to all new streams of one");
+    }
 
     /** A message, with the command if it is about such a name. */
     public static String after(String message) {
