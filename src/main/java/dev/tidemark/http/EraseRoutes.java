@@ -57,7 +57,7 @@ final class EraseRoutes {
             state(result.seam(), json);
             if (!result.collections().isEmpty()) {
                 json.ascii(",\"hint\":")
-                        .string("collections keep their copies; erase them too in: "
+                        .string("collections keep their copies, under other ids; erase them too in: "
                                 + result.collections().stream()
                                         .map(one -> exchange.caller().mayRead(new StreamName(one))
                                                 ? one

@@ -105,7 +105,11 @@ class ErasingIT {
 
     @Test
     void theCommandsNameAWrongIdAndAWildcard() {
-        api.append("here", List.of("1"));
+        api.append("here", List.of("4711"));
+        assertTrue(Command.against(
+                        server.url(), "erase", "here", "--id", ids("here").get(0))
+                .err()
+                .contains("4711"));
         String err = Command.against(server.url(), "erase", "here", "--id", "EVT00000000001")
                 .err();
         assertTrue(err.contains("EVT00000000001") && !err.contains("--yes"), err);

@@ -13,6 +13,7 @@ import dev.tidemark.client.wire.JsonFields;
 import dev.tidemark.event.id.Problem;
 import java.io.IOException;
 import java.io.InputStream;
+import java.nio.charset.StandardCharsets;
 import java.time.Instant;
 import java.util.List;
 import java.util.Map;
@@ -72,9 +73,11 @@ public final class EraseCommand extends StreamCommand {
         erased.hint().ifPresent(terminal::note);
     }
 
-    private static String existing(TidemarkClient client, String name, String id) {
-        try {
-            client.call("GET", Map.of(), "streams", name, "events", id).close();
+    /** Shows the event, because the same id may be that of another one in each stream. */
+    private String existing(TidemarkClient client, String name, String id) {
+        try (InputStream payload = client.call("GET", Map.of(), "streams", name, "events", id)) {
+            terminal.note("the event begins with: "
+                    + Problem.visible(new String(payload.readNBytes(300), StandardCharsets.UTF_8)));
             return "1 event";
         } catch (IOException e) {
             throw CommandFailure.notReachable(CommandFailure.lost(client.toString(), e));
