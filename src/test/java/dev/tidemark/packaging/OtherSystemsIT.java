@@ -70,7 +70,7 @@ class OtherSystemsIT {
     private ServerProcess onMac(String data) {
         return ServerProcess.startJvm(
                 dir.resolve(data),
-                Map.of("PATH", dir + ":" + System.getenv("PATH"), "TIDEMARK_REDIS_FSYNC", "everysec"),
+                Map.of("PATH", dir + ":" + System.getenv("PATH"), "TIDEMARK_REDIS_FSYNC", "no"),
                 List.of(MAC, "-Dio.netty.transport.noNative=true", "-Xmx256m"));
     }
 
