@@ -32,13 +32,16 @@ import java.util.stream.IntStream;
  * <p>Fault model: the process is killed with anything under way; a new owner takes over while the old one goes on, and only the expected end
  * keeps them apart; appends to the journal fail before or after they have stored any of their records; Redis is lost with the process, and
  * the journal goes back to its archive; records between snapshots are damaged; the stream's Redis or archive is away; retention and others
- * remove events; consumers hang, give up on a take, or repeat it; hours pass.
+ * remove events; consumers hang, give up on a take, or repeat it; hours pass. With waiting jobs, days pass too, and the clock steps.
  */
 final class GroupSimulation {
 
     private static final List<String> CONSUMERS = List.of("a", "b", "c");
 
     private static final List<Settle.Verb> VERBS = List.copyOf(EnumSet.complementOf(EnumSet.of(Settle.Verb.POSTPONE)));
+
+    private static final long DAY_MS = 86_400_000;
+    private static final List<Long> WAITS_MS = List.of(0L, 50L, 2_000L, 20_000L, 5_000_000L, 30 * DAY_MS);
 
     final List<String> trace = new ArrayList<>();
     private final Random random;
@@ -63,11 +66,18 @@ final class GroupSimulation {
     private final Map<Position, Object> keysById = new HashMap<>();
     private final KeyRule rule = new KeyRule(keysById::get);
     private final KeyWatch watch = new KeyWatch(rule);
+
+    /** True if jobs have due times, delays and postponements. */
+    private final boolean waits;
+
+    private long latestWallMs;
+    final DueWatch dueWatch = new DueWatch(() -> Math.max(latestWallMs, world.wallMs()));
     private Throwable broken;
     private long tickets;
     int deliveries;
 
-    GroupSimulation(long seed, GroupMutant mutant, boolean withKeys) {
+    GroupSimulation(long seed, GroupMutant mutant, boolean withKeys, boolean waits) {
+        this.waits = waits;
         this.mutant = mutant;
         journal.trace = trace::add;
         random = new Random(new SplittableRandom(seed).nextLong());
@@ -76,6 +86,9 @@ final class GroupSimulation {
         keys = withKeys ? pick(List.of(1, 2, 3, 6, 30)) : 0;
         if (withKeys) {
             journal.watch = watch::see;
+        }
+        if (waits) {
+            journal.watch = journal.watch.andThen(dueWatch::see);
         }
     }
 
@@ -99,6 +112,9 @@ final class GroupSimulation {
         written.put("ordered", keys == 0 && random.nextInt(4) == 0);
         written.put("order_key", keys == 0 ? null : "@.key");
         written.put("filter", random.nextInt(3) == 0 ? "@.kind != 0" : null);
+        if (waits) {
+            addWaits(written);
+        }
         GroupHistory group =
                 new GroupHistory(new GroupId(world.name(), name), GroupSettings.DEFAULT.with(written), world, ticks);
         Start start = pick(
@@ -107,7 +123,19 @@ final class GroupSimulation {
                 .group()
                 .position();
         groups.add(group);
+        dueWatch.add(name, group.settings);
         trace.add(name + " " + group.settings + " after " + group.start);
+    }
+
+    private void addWaits(Map<String, Object> written) {
+        if (keys == 0 && written.get("ordered").equals(false) && random.nextInt(3) > 0) {
+            written.put("due_at", "@.at");
+        } else if (random.nextInt(3) == 0) {
+            written.put("delay", pick(List.of("50ms", "20s", "2h")));
+        }
+        if (keys > 0 && random.nextBoolean()) {
+            written.put("max_waiting", pick(List.of(1, 5, 1_000)));
+        }
     }
 
     /** The answer to a call while nothing fails. */
@@ -141,6 +169,7 @@ final class GroupSimulation {
 
     private void check() {
         assertEquals(List.of(), watch.findings);
+        assertEquals(List.of(), dueWatch.findings);
         if (broken != null) {
             throw new AssertionError(broken.getMessage(), broken);
         }
@@ -148,7 +177,7 @@ final class GroupSimulation {
 
     private void step() {
         GroupHistory group = pick(groups);
-        switch (random.nextInt(24)) {
+        switch (random.nextInt(waits ? 30 : 24)) {
             case 0, 1, 2 -> append();
             case 3, 4, 5, 6, 7, 8 -> take(group, pick(CONSUMERS));
             case 9, 10, 11 -> settle(group, Settle.Verb.ACK);
@@ -160,8 +189,21 @@ final class GroupSimulation {
             case 20 -> journal();
             case 21 -> calm();
             case 22 -> rarely(group);
+            case 24, 25, 26, 27 -> settle(group, Settle.Verb.POSTPONE);
+            case 28 -> clock();
+            case 29 -> probe(group);
             default -> IntStream.range(0, random.nextInt(12)).forEach(i -> world.step(random));
         }
+    }
+
+    private void clock() {
+        latestWallMs = Math.max(latestWallMs, world.wallMs());
+        if (random.nextInt(4) == 0) {
+            world.elapse(8 * DAY_MS);
+        } else {
+            world.stepClock(pick(List.of(-60_000, -1_000, 1_000, 60_000)));
+        }
+        trace.add("the clock shows " + world.wallMs());
     }
 
     // ---- the stream
@@ -171,11 +213,18 @@ final class GroupSimulation {
             return;
         }
         world.nextMs(1 + random.nextInt(2));
+        if (waits && !world.all.isEmpty()) {
+            world.nextMs(Math.max(
+                    0, world.wallMs() - world.position(world.all.size()).ms()));
+        }
         for (int i = 1 + random.nextInt(6); i > 0; i--) {
             int n = world.all.size() + 1;
             String key = keys == 0 ? "" : ",\"key\":" + random.nextInt(keys);
-            world.append(("{\"n\":" + n + ",\"kind\":" + n % 3 + key + "}").getBytes(StandardCharsets.UTF_8), 0);
+            long dueMs = waits && random.nextBoolean() ? world.wallMs() + pick(WAITS_MS) : 0;
+            String at = dueMs > 0 ? ",\"at\":" + dueMs : waits && n % 11 == 0 ? ",\"at\":\"soon\"" : "";
+            world.append(("{\"n\":" + n + ",\"kind\":" + n % 3 + key + at + "}").getBytes(StandardCharsets.UTF_8), 0);
             keysById.put(world.all.get(n - 1).id(), key);
+            dueWatch.written.put(world.position(n), dueMs);
         }
     }
 
@@ -239,6 +288,7 @@ final class GroupSimulation {
             case 3 -> {
                 kill();
                 journal.loseRedis();
+                dueWatch.isUndone = true;
                 groups.forEach(group -> group.lost(journal.kept));
             }
             default -> damage();
@@ -250,6 +300,7 @@ final class GroupSimulation {
         JournalRecord record = JournalCodec.readOrNull(journal.records.get(id));
         if (record.part() == null && record.changes().stream().noneMatch(Change.Define.class::isInstance)) {
             journal.damage(id);
+            dueWatch.isUndone = true;
             // Any later load may go back.
             groups.forEach(GroupHistory::moves);
             if (random.nextBoolean()) {
@@ -339,7 +390,9 @@ final class GroupSimulation {
     private void settle(GroupHistory group, Settle.Verb verb) {
         String consumer = pick(CONSUMERS);
         List<Position> ids = verb == Settle.Verb.RETRY ? null : some(group, consumer);
-        Settle settle = new Settle(verb, consumer, ids, random.nextBoolean() ? null : pick(List.of(0L, 50L)), "");
+        Long delayMs =
+                verb == Settle.Verb.POSTPONE ? pick(WAITS_MS) : random.nextBoolean() ? null : pick(List.of(0L, 50L));
+        Settle settle = new Settle(verb, consumer, ids, delayMs, "");
         Consumer<Position> acknowledged = verb == Settle.Verb.ACK ? group.acknowledges(ids) : end -> {};
         if (verb == Settle.Verb.RETRY) {
             group.disorders();
@@ -373,6 +426,7 @@ final class GroupSimulation {
     private void rarely(GroupHistory group) {
         switch (random.nextInt(6)) {
             case 0 -> {
+                dueWatch.isUndone = true;
                 Position to = pick(world.all).id();
                 group.start = Position.max(group.start, to);
                 // A move that has failed may be stored all the same, so its end is noted only with its answer.
@@ -384,7 +438,7 @@ final class GroupSimulation {
                 calm();
                 kill();
                 audit(group);
-                if (keys > 0) {
+                if (keys > 0 && !waits) {
                     awaitFreeKey(group);
                 }
             }
@@ -427,6 +481,37 @@ final class GroupSimulation {
         }
     }
 
+    /** A group that has nothing to deliver is done or busy, or says why not. */
+    private void probe(GroupHistory group) {
+        calm();
+        kill();
+        Groups at = owner().groups;
+        Take take = new Take("a", 1, Long.MAX_VALUE, 0, List.of(), Take.Mode.PLAIN, ++tickets);
+        Consumer<Taken> check = group.takes(take);
+        Taken taken = now(at.take(group.id, take));
+        check.accept(taken);
+        if (!taken.events().isEmpty() || !taken.gaps().isEmpty()) {
+            return;
+        }
+        GroupInfo info = now(at.show(group.id));
+        var pending = KeyRule.states(now(
+                at.pending(group.id, new PendingQuery(false, Position.ZERO, Position.MAX, null, 0, 100_000, true))));
+        if (keys > 0) {
+            assertEquals(List.of(), rule.free(pending, info.position()), "a take passes over free events");
+        }
+        if (pending.containsValue(State.HELD) || pending.containsValue(State.DELAYED)) {
+            return;
+        }
+        assertTrue(
+                info.scheduledCount() == 0 || info.scheduled().nextDueInMs() > 0, () -> "a job doesn't wake: " + info);
+        boolean hasMore = world.all.stream()
+                .anyMatch(event -> event.id().isAfter(info.position())
+                        && group.matches(event)
+                        && !world.isGone(event)
+                        && event.id().ms() + group.settings.delayMs() <= world.wallMs());
+        assertTrue(!hasMore || info.trouble().contains(", because "), () -> "waiting jobs block in silence: " + info);
+    }
+
     // ---- the end
 
     private GroupInfo audit(GroupHistory group) {
@@ -459,8 +544,13 @@ final class GroupSimulation {
         kill();
         append();
         groups.forEach(this::audit);
+        if (waits) {
+            world.elapse(31 * DAY_MS);
+        }
         groups.forEach(this::workOff);
-        groups.forEach(this::wake);
+        if (!waits) {
+            groups.forEach(this::wake);
+        }
         check();
         world.elapse(40_000).drain().elapse(40_000).drain();
         assertEquals(0, owner().timers, "an idle group has a timer");

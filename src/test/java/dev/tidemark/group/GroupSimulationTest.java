@@ -26,7 +26,10 @@ class GroupSimulationTest {
     }
 
     private static GroupSimulation run(long seed, GroupMutant mutant, boolean withKeys) {
-        GroupSimulation simulation = new GroupSimulation(seed, mutant, withKeys);
+        return run(seed, new GroupSimulation(seed, mutant, withKeys, false));
+    }
+
+    private static GroupSimulation run(long seed, GroupSimulation simulation) {
         try {
             simulation.run(STEPS);
         } catch (AssertionError | RuntimeException e) {
@@ -66,6 +69,17 @@ class GroupSimulationTest {
                 .sum();
         System.out.println("keys, seeds " + FIRST + " to " + (FIRST + SEEDS - 1) + ": " + deliveries + " deliveries");
         assertTrue(SEEDS == 1 || deliveries > 5L * SEEDS);
+    }
+
+    @Test
+    void noJobComesEarlyAndEachComes() {
+        int seeds = Seed.count(200);
+        long wakes = LongStream.range(FIRST, FIRST + seeds)
+                .map(seed -> run(seed, new GroupSimulation(seed, GroupMutant.NONE, seed % 2 == 1, true)).dueWatch.wakes)
+                .sum();
+        System.out.println(
+                "waiting jobs, seeds " + FIRST + " to " + (FIRST + seeds - 1) + ": " + wakes + " checked wakes");
+        assertTrue(seeds == 1 || wakes > seeds);
     }
 
     @Test

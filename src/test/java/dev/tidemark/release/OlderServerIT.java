@@ -6,7 +6,9 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.tidemark.client.NewEvent;
+import dev.tidemark.client.Postponement;
 import dev.tidemark.client.TidemarkClient;
+import dev.tidemark.client.Worker;
 import dev.tidemark.event.StoredFormat;
 import dev.tidemark.livelog.RedisProcess;
 import dev.tidemark.support.Command;
@@ -16,6 +18,7 @@ import dev.tidemark.support.build.Program;
 import dev.tidemark.support.build.TestJvms;
 import dev.tidemark.support.client.Api;
 import dev.tidemark.support.client.GroupAt;
+import dev.tidemark.support.client.GroupCaller;
 import dev.tidemark.support.cluster.Patience;
 import io.vertx.core.json.JsonObject;
 import java.io.IOException;
@@ -226,6 +229,42 @@ class OlderServerIT extends NewerFormatContract {
     @EnabledIf("lacksErasures")
     void placesWithErasuresAndCollectionsAreRefusedAndStayAsTheyAre() throws Exception {
         assertSampleIsRefused(ErasuresFormatIT.SAMPLE, "copy");
+    }
+
+    @Test
+    @EnabledIf("lacksErasures")
+    void placesWithWaitingJobsAreRefusedAndStayAsTheyAre() throws Exception {
+        assertSampleIsRefused(WaitingJobsFormatIT.SAMPLE, "copy with groups");
+    }
+
+    @Test
+    @EnabledIf("lacksErasures")
+    @DisabledIf("isFirstRelease")
+    void workersReleaseInPlaceOfAPostponementWhileSuchANodeLives() throws Exception {
+        try (RedisProcess redis = RedisProcess.start();
+                ServerProcess old = node(jar(), "old", redis);
+                ServerProcess present = node(ServerProcess.jar(), "present", redis)) {
+            SOON.until(() -> serves(present, 1) && serves(old, 1));
+            for (String stream : STREAMS) {
+                present.api().append(stream, List.of("0"));
+                assertEquals(
+                        4,
+                        new GroupAt(present.api(), stream, "due")
+                                        .put("{\"due_at\":\"@\"}")
+                                        .status()
+                                / 100);
+                for (ServerProcess door : List.of(old, present)) {
+                    GroupCaller group = new GroupCaller(door.api(), stream, "of-" + door.pid());
+                    try (Worker worker = TidemarkClient.at(door.url()).consume(stream, group.name(), event -> {
+                        throw new Postponement(Duration.ofDays(30));
+                    })) {
+                        SOON.until(() -> worker.done().isDone()
+                                || group.call("GET", "/pending", "").text().contains("delayed"));
+                    }
+                    assertEquals(7, Math.round(group.pending("").get(0).getLong("due_in_ms") / 86_400e3));
+                }
+            }
+        }
     }
 
     boolean lacksPieces() {

@@ -62,6 +62,7 @@ final class Recorder {
                 new OrderKeyFormatIT(),
                 new PiecesFormatIT(),
                 new DurableFormatIT(),
+                new WaitingJobsFormatIT(),
                 new ErasuresFormatIT())) {
             format.pack(Files.createDirectories(work), folder.resolve(Release.FORMATS));
             Trees.delete(work);

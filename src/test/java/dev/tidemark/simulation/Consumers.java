@@ -20,10 +20,15 @@ import java.util.TreeSet;
 record Consumers(World world, Site site, Model model) {
     private static final int DRAINED_AT_ONCE = 500;
     private static final String KEYED = "keyed";
+    private static final String DUE = "due";
+    private static final String DELAYED = "delayed";
+
+    /** The time for which jobs wait. */
+    static final long WAIT_MS = 4_000;
 
     /** Creates one of a stream's groups, deletes it, or works in it. */
     Future<?> use(History stream) {
-        String name = world.oneOf(List.of("all", "stopping", "stopping", "filtered", KEYED, KEYED));
+        String name = world.oneOf(List.of("all", "stopping", "stopping", "filtered", KEYED, KEYED, DUE, DUE, DELAYED));
         GroupHistory group = stream.groups.computeIfAbsent(
                 name,
                 none -> new GroupHistory(
@@ -40,6 +45,13 @@ record Consumers(World world, Site site, Model model) {
             new KeyedWork(world, site, stream, group).run();
             return Future.succeededFuture();
         }
+        if (world.oneIn(3)) {
+            int round = group.round;
+            return work(stream, group, 6, 0, Settle.Verb.POSTPONE)
+                    .compose(more -> more && round == group.round
+                            ? work(stream, group, 6, WAIT_MS + 500, Settle.Verb.ACK)
+                            : Future.succeededFuture());
+        }
         Settle.Verb verb = world.oneOf(List.of(
                 Settle.Verb.ACK,
                 Settle.Verb.ACK,
@@ -55,6 +67,10 @@ record Consumers(World world, Site site, Model model) {
                 Map.of("ack_wait", "1s", "max_deliveries", "none", "on_gap", group.stopsAtGap ? "stop" : "continue"));
         settings.put("filter", group.filters ? History.FILTER : null);
         settings.put("order_key", group.id.name().equals(KEYED) ? "@.key" : null);
+        settings.put("max_waiting", group.id.name().equals(KEYED) && group.round % 2 == 0 ? 500 : null);
+        settings.put("due_at", group.id.name().equals(DUE) ? "@.at" : null);
+        settings.put("delay", group.id.name().equals(DELAYED) ? WAIT_MS + "ms" : null);
+        group.waits |= List.of(DUE, DELAYED).contains(group.id.name());
         boolean mustBeNew = group.isDeleted || group.round == 0;
         long sentMs = world.time.elapsedMs();
         group.isDeleted = false;
@@ -102,6 +118,7 @@ record Consumers(World world, Site site, Model model) {
                 world.random.nextLong() | 1);
         Set<Position> settled = new TreeSet<>(group.done);
         settled.addAll(group.dead);
+        Map<Position, Long> postponed = Map.copyOf(group.postponed);
         int round = group.round;
         group.unseenTakes++;
         return site.send("take " + group.id, backend -> backend.groups().take(group.id, take))
@@ -119,6 +136,8 @@ record Consumers(World world, Site site, Model model) {
                     stream.seeGaps(taken.gaps());
                     group.gaps.addAll(taken.gaps());
                     group.unseenTakes--;
+                    ids.forEach(id ->
+                            checkDue(stream, group, id, round == group.round ? postponed.getOrDefault(id, 0L) : 0));
                     world.check(
                             round != group.round || Collections.disjoint(ids, settled),
                             "%s delivers a settled event again: %s",
@@ -147,10 +166,29 @@ record Consumers(World world, Site site, Model model) {
                                                     verb,
                                                     take.consumer(),
                                                     max < DRAINED_AT_ONCE ? some(ids) : ids,
-                                                    verb == Settle.Verb.RELEASE ? 0L : null,
+                                                    verb == Settle.Verb.POSTPONE ? WAIT_MS : 0L,
                                                     ""))
                                     .map(true);
                 });
+    }
+
+    private void checkDue(History stream, GroupHistory group, Position id, long postponedMs) {
+        long dueMs = Math.max(
+                postponedMs,
+                switch (group.id.name()) {
+                    case DUE -> stream.events.get(id).dueMs;
+                    case DELAYED -> id.ms() + WAIT_MS;
+                    default -> 0;
+                });
+        world.check(world.time.latestWallMs() >= dueMs, "%s delivers %s before %s", group.id, id, dueMs);
+        if (dueMs > 0) {
+            world.count(postponedMs > 0 ? "postponed jobs" : group.id.name() + " jobs");
+        }
+    }
+
+    /** The owner may not believe a jump of the clock yet. */
+    private long earliestWallMs() {
+        return Math.min(world.time.wallMs(), site.owner.machine.clock().wallMs());
     }
 
     /** Leaves an event out at times. */
@@ -172,6 +210,8 @@ record Consumers(World world, Site site, Model model) {
 
     private Future<?> settle(GroupHistory group, Settle settle) {
         int round = group.round;
+        long sentMs = earliestWallMs();
+        group.waits |= settle.verb() == Settle.Verb.POSTPONE;
         if (settle.verb() == Settle.Verb.ACK) {
             group.handled.addAll(settle.ids());
         }
@@ -181,6 +221,11 @@ record Consumers(World world, Site site, Model model) {
                 .onSuccess(result -> {
                     world.trace("< " + settle.verb() + " " + group.id + " " + result);
                     world.count("groups: " + settle.verb());
+                    if (round == group.round && settle.verb() == Settle.Verb.POSTPONE) {
+                        settle.ids().stream()
+                                .filter(id -> !result.ignored().contains(id))
+                                .forEach(id -> group.postponed.put(id, Math.min(sentMs, earliestWallMs()) + WAIT_MS));
+                    }
                     if (round == group.round
                             && (settle.verb() == Settle.Verb.ACK || settle.verb() == Settle.Verb.REJECT)) {
                         settle.ids().stream()
@@ -205,9 +250,13 @@ record Consumers(World world, Site site, Model model) {
     }
 
     /** Works a group off while nothing fails. Each event must have come by then, or its gap. */
-    void drain(History stream, GroupHistory group) {
+    void drain(History stream, GroupHistory group, long lastChangeMs) {
         if (group.id.name().equals(KEYED) && stream.events.size() > DRAINED_AT_ONCE) {
             // A flood of three keys would need thousands of takes.
+            return;
+        }
+        if (group.waits && earliestWallMs() < lastChangeMs + WAIT_MS) {
+            // Jobs wait for a clock that is behind.
             return;
         }
         site.owner.await("a retry", retry(group));

@@ -5,7 +5,9 @@ import dev.tidemark.event.id.Position;
 import dev.tidemark.group.GroupId;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
+import java.util.TreeMap;
 import java.util.TreeSet;
 
 /** The things that consumers know of one group. */
@@ -20,6 +22,12 @@ final class GroupHistory {
     final Set<Position> done = new TreeSet<>();
     /** Events whose rejection was confirmed, and that nobody has retried. */
     final Set<Position> dead = new TreeSet<>();
+
+    /** The earliest due times of the events whose postponement was confirmed. */
+    final Map<Position, Long> postponed = new TreeMap<>();
+
+    /** True if events may wait for the clock. */
+    boolean waits;
 
     final List<Gap> gaps = new ArrayList<>();
 
@@ -46,6 +54,7 @@ final class GroupHistory {
     void doubt() {
         round++;
         done.clear();
+        postponed.clear();
         dead.clear();
         exists &= isArchived;
     }

@@ -113,6 +113,22 @@ class GroupScriptsTest {
         });
     }
 
+    @Test
+    void aLeaveDoesNotOvertakeTheFirstPostponementWhichOutlivesATakeOver() throws Exception {
+        play(CLUSTER, "", s -> {
+            List<Position> ids = begin(s, 2, KEYED);
+            Settle postpone = new Settle(Settle.Verb.POSTPONE, "w", take(s, 9), 60_000L, "");
+            long dueMs = s.world.time.wallMs() + 60_000;
+            s.call(backend -> Future.all(
+                    backend.groups().settle(GROUP, postpone),
+                    backend.groups().settle(GROUP, Settle.untried("w", List.of(), Settle.Rest.LEAVES))));
+            s.killAndStart();
+            assertEquals(List.of(), take(s, 9));
+            s.run(35_000);
+            assertComesAt(s, ids.get(0), dueMs);
+        });
+    }
+
     /** A take that waits gets this event alone, on time, as its first delivery. */
     private static void assertComesAt(ShardScene s, Position id, long dueMs) {
         Take take = new Take("w", 9, 1 << 20, 30_000, List.of(), Take.Mode.PLAIN, s.world.random.nextLong() | 1);

@@ -33,6 +33,10 @@ final class History {
         long knownMs;
         boolean isRefused;
         boolean mayBeLost;
+
+        /** The payload's {@code @.at}. */
+        long dueMs;
+
         /** True if the tier has the event, although other members may lack earlier ones. */
         boolean isCopied;
 

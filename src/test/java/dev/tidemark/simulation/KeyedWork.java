@@ -57,7 +57,7 @@ final class KeyedWork {
                 .filter(event -> event.state() == State.HELD && !world.oneIn(3))
                 .map(PendingPage.Event::id)
                 .toList();
-        return switch (world.random.nextInt(13)) {
+        return switch (world.random.nextInt(14)) {
             case 0, 1 -> {
                 group.handled.addAll(held);
                 yield settle(Settle.of(Settle.Verb.ACK, "w", held));
@@ -68,6 +68,10 @@ final class KeyedWork {
             case 5 -> settle(Settle.of(Settle.Verb.RETRY, "", null));
             case 6 -> claim(before);
             case 7 -> moveBack();
+            case 8 -> {
+                group.waits = true;
+                yield settle(new Settle(Settle.Verb.POSTPONE, "w", held, 500L, ""));
+            }
             default -> take(before, beganMs);
         };
     }

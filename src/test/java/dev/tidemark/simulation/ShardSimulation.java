@@ -336,13 +336,14 @@ final class ShardSimulation {
             // Some readers learn of a loss only with the next event.
             site.owner.await("an append", writers.append(stream));
         }
+        long lastChangeMs = world.time.latestWallMs();
         pause(8_000);
         for (History stream : streams()) {
             readWhole(stream);
             follower(stream).pass(Position.MAX);
             stream.groups.values().stream()
                     .filter(group -> group.exists)
-                    .forEach(group -> consumers.drain(stream, group));
+                    .forEach(group -> consumers.drain(stream, group, lastChangeMs));
             consumers.list(stream);
             var audit =
                     site.call("audit " + stream.id, backend -> backend.reads().audit(stream.kind.stream));

@@ -44,6 +44,9 @@ class ShardSimulationTest {
                 "drained groups",
                 "spoiled files",
                 "deliveries by key",
+                "due jobs",
+                "delayed jobs",
+                "postponed jobs",
                 "gaps that were read again",
                 "gaps: LOST"));
         for (long seed : seeds) {

@@ -393,10 +393,12 @@ final class Writers {
             String padding = stream.kind != StreamKind.LARGE
                     ? ""
                     : world.random.longs(15).boxed().toList().toString().repeat(world.oneIn(3) ? 90 : 1);
+            long dueMs = world.time.wallMs() + number % 2 * Consumers.WAIT_MS;
             String payload = "{\"n\":" + number + ",\"third\":" + (number % 3 == 0) + ",\"key\":"
-                    + History.keyOf(number) + ",\"é\":\"" + padding + "\"}";
+                    + History.keyOf(number) + ",\"at\":" + dueMs + ",\"é\":\"" + padding + "\"}";
             History.Sent event = new History.Sent(number, payload.getBytes(StandardCharsets.UTF_8), request.events);
             event.above = stream.sealed;
+            event.dueMs = dueMs;
             request.events.add(event);
             model.sent(stream.kind).put(number, event);
         }

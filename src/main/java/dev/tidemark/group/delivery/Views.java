@@ -248,7 +248,9 @@ final class Views {
                 mark.deliveries(),
                 mark.givenMs(),
                 kept.isWaiting() || (kept.dueMs != 0 && mark.givenMs() == 0) ? 0 : Math.max(0, wallMs - mark.givenMs()),
-                dueAtMs == Long.MAX_VALUE ? -1 : Math.max(0, dueAtMs - ledger.ports.nowMs()),
+                dueAtMs == Long.MAX_VALUE
+                        ? -1
+                        : Math.max(0, kept.isScheduled() ? kept.dueMs - wallMs : dueAtMs - ledger.ports.nowMs()),
                 mark.reason(),
                 mark.failure(),
                 null);

@@ -50,6 +50,11 @@ public record GroupAt(Api api, String stream, String name) {
         return events.stream().map(event -> event.getInteger("data")).toList();
     }
 
+    /** Takes some events, and postpones them. */
+    public void postpone(int max, String delay) {
+        post("postpone", JsonObject.of("consumer", "worker", "ids", Api.ids(take(max)), "delay", delay));
+    }
+
     /** Makes the group on a stream of at least five events: two are acknowledged, one is dead, and one stays pending. */
     public GroupAt begun() {
         Api.Answer created = put("{\"ack_wait\":\"none\",\"max_deliveries\":7}");

@@ -85,6 +85,7 @@ public final class Compare {
             case "groups" -> finish(new GroupRun(options).run("## Consumer groups\n\n" + head));
             case "clients" -> finish("## Calls through the clients\n\n" + head + "\n" + ClientsRun.run(options));
             case "keys" -> finish("## Order by key\n\n" + head + "\n" + new KeyRates(options).run());
+            case "later" -> finish("## Scheduled jobs\n\n" + head + "\n" + new LaterRun(options).run());
             case "many" -> finish(new ManyRun(options).run("## Very many streams\n\n" + head));
             case "collections" -> finish("## Collections\n\n" + head + "\n" + new CollectionRun(options).run());
             case "sweep" -> finish("## Erasing in a large file\n\n" + head + "\n" + new SweepRun(options).run());

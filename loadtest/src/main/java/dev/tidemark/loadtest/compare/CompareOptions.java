@@ -172,6 +172,7 @@ record CompareOptions(
               --groups               consumer groups and XADD through the port beside Redis and NATS, idle groups, and the load of a group
                                      that has acknowledged --events 10000000; --seconds is 2, --jit 6, and --payloads quakes,flights
               --keys                 groups with order_key beside ordered and plain ones, in turns; --seconds is 2, --payloads flights
+              --later                due jobs beside 90,000 scheduled ones, their load and their delivery; defaults as for --keys
               --fleet                many slow streams; --payloads is quakes
                 --parts LIST         of rate,endure,idle; each writes its own section
                                      rate: 2,000 appends a second to 10 streams and to a fifth of --streams, also with --old; --jit is 30, --seconds 40
@@ -217,8 +218,8 @@ record CompareOptions(
         if (List.of(arguments).contains("--clients")) {
             values.putAll(Map.of("rounds", "2", "seconds", "1", "warm-up", "1", "jit", "3", "payloads", "quakes"));
         }
-        if (List.of(arguments).contains("--keys")) {
-            values.put("seconds", "2");
+        if (List.of(arguments).contains("--keys") || List.of(arguments).contains("--later")) {
+values.putAll(Map.of("seconds", "2", "payloads", "flights"));
         }
         if (List.of(arguments).contains("--many") || List.of(arguments).contains("--passing")) {
             values.putAll(Map.of("seconds", "2", "streams", "1000000", "payloads", "flights"));

@@ -25,6 +25,7 @@ record ResultsFile(Path file) {
             "filters",
             "groups",
             "keys",
+            "later",
             "clients",
             "fleet",
             "quiet",
