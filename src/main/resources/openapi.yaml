@@ -2885,7 +2885,7 @@ components:
             properties:
               id: {$ref: '#/components/schemas/EventId'}
               state: {type: string, enum: [held, delayed, due, dead, waiting, scheduled]}
-              key: {type: string, description: 'With `order_key`: the first 200 bytes of the key. Missing if the event has none, or isn''t read within 2 s.'}
+              key: {type: string, description: 'With `order_key`: the first 200 bytes of the key. Missing if the event has none, or isn''t read within 2 s and 16 MiB.'}
               consumer: {type: string, description: The one that has got the event last.}
               deliveries: {$ref: '#/components/schemas/Count'}
               given: {type: integer, format: int64, description: 'Time of that delivery, Unix milliseconds.'}

@@ -718,6 +718,21 @@ export async function aWorkerFallsBackForAnOlderServer({ appendAll, consume, gro
   same((await group(stream, 'g', direct).pending()).events.map(event => event.state === 'held'), [false, false]);
 }
 
+export async function anOlderNodeGetsAReleaseForAPostponement({ append, consume, group, Postponement }, stream, { direct }) {
+  await append(stream, 1, direct);
+  const older = async (fetch, address, request) => (
+    address.pathname.endsWith('/postpone') ? Response.json({ retryable: false }, { status: 409 }) : fetch(address, request));
+  const warnings = await warningsOf(() => replacing(globalThis, 'fetch', older, () => {
+    const worker = consume(stream, 'g', () => {
+      worker.close();
+      throw new Postponement('30d');
+    }, direct);
+    return worker.done;
+  }));
+  const [{ state, due_in_ms: dueInMs }] = (await group(stream, 'g', direct).pending()).events;
+  same([warnings.length, state, Math.round(dueInMs / 86_400_000)], [1, 'delayed', 7]);
+}
+
 // ---- shared requests, settings, and handlers side by side
 
 const isShared = address => address.pathname.endsWith('/v1/events');

@@ -93,7 +93,10 @@ final class GroupList {
     }
 
     private static String line(Object... columns) {
-        return String.format(Locale.ROOT, "%-16s  %-7s  %10s  %6s  %-19s  %-14s  %s", columns)
-                        .stripTrailing() + "\n";
+        // A long state takes its room from the next column.
+        int width = 17 - Math.max(7, Math.min(16, columns[1].toString().length()));
+        return String.format(Locale.ROOT, "%-16s  %-7s  %" + width + "s  %6s  %-19s  %-14s  %s", columns)
+                        .stripTrailing()
+                + "\n";
     }
 }

@@ -90,6 +90,7 @@ class JavaScriptIT {
             "onlyTheBadEventDiesAndSaysWhy",
             "aHandlerThatHangsFailsAtItsLimit",
             "aWorkerFallsBackForAnOlderServer",
+            "anOlderNodeGetsAReleaseForAPostponement",
             "handlersRunSideBySideAndEndAsOne",
             "aWorkerWarnsWhenItCouldNotExtend");
     private static final List<String> IN_A_BROWSER = List.of(

@@ -124,6 +124,11 @@ class ConsoleIT {
         page.awaits("document.querySelector('.streams tbody a')?.title === 'sensors/z'");
         open("#stream=sensors/z&group=later");
         page.awaitText("Delayed: 1 of 1 pending. The next of these is due in ");
+        GroupCaller mistyped = new GroupCaller(SERVER.api(), "sensors/z", "mistyped");
+        assertEquals(201, mistyped.put("{'due_at':'@.typo'}").status());
+        mistyped.settle("postpone", "w", mistyped.take("w", 1, "10s"), ",'delay':'5h'");
+        page.awaitText("1 scheduled, next in ");
+        page.awaitText("no time at the path of due_at, @.typo");
     }
 
     @Test

@@ -92,13 +92,15 @@ class DueAtTest extends OneGroup {
                 FAR_MS,
                 FAR_MS / 1_000,
                 "2208988800.0",
+                "2208988799.9991",
+                "'Sun Jan 01 2040 01:00:00 GMT+0100 (Central European Standard Time)'",
                 "'2040-01-01T00:00:00.000Z'",
                 "'2040-01-01 01:00:00.000000+01:00'",
                 "'2040-01-01T01:00+01:00[Europe/Paris]'",
                 "'2039-12-31 19:00:00-05'");
         create("due_at", "@.at");
         assertEquals("", take("x", 9));
-        assertEquals(7, show().scheduledCount());
+        assertEquals(9, show().scheduledCount());
         assertEquals(
                 1,
                 pending(false).stream()

@@ -122,6 +122,7 @@ final class CollectionClient {
 
     private Future<Content> read(boolean areAllFinal) {
         StreamId asked = id;
+        long losses = model.losses();
         Map<History, List<Position>> due = new LinkedHashMap<>();
         sources.forEach(stream -> due.put(
                 stream,
@@ -138,7 +139,9 @@ final class CollectionClient {
                         "%s has gaps without a cause: %s",
                         asked,
                         content.gaps);
-                due.forEach((stream, ids) -> check(content, stream, ids));
+                // Copies that are lost during a read are a gap in it, and are made again after its range.
+                boolean metLoss = model.losses() != losses && !content.gaps.isEmpty();
+                due.forEach((stream, ids) -> check(content, stream, metLoss ? List.of() : ids));
             }
         });
     }

@@ -38,7 +38,8 @@ final class DueTime {
         }
         try {
             long ms = TimeText.parse(value);
-            return ms >= END_MS ? TOO_LATE : Math.max(0, ms);
+            // A bound is rounded up, so a fraction of a millisecond makes no job early.
+            return ms >= END_MS ? TOO_LATE : Math.max(0, TimeText.parseBound(value));
         } catch (Problem wrong) {
             return lacksOnlyAZone(value) ? NO_ZONE : NO_TIME;
         }
@@ -59,6 +60,6 @@ final class DueTime {
         }
         return code == TOO_LATE
                 ? "the due time must be before 2090"
-                : "the due time is neither a time with a zone, nor Unix seconds or milliseconds";
+                : "the due time is neither a time with a zone, nor Unix seconds or milliseconds; write a zone as Z or +01:00, not as a name such as CET";
     }
 }

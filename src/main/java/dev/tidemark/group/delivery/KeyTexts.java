@@ -20,11 +20,13 @@ final class KeyTexts {
     static final long WAIT_MS = 2_000;
 
     private static final int IDS_AT_ONCE = 100;
+    private static final long BYTES_MAX = 16 << 20;
 
     private final Ledger ledger;
     private final KeyPath path;
     private final Map<Position, String> texts = new HashMap<>();
     private final Promise<Map<Position, String>> done = Promise.promise();
+    private long bytes;
 
     private KeyTexts(Ledger ledger, KeyPath path) {
         this.ledger = ledger;
@@ -58,7 +60,7 @@ final class KeyTexts {
     }
 
     private void read(List<Position> ids) {
-        if (ids.isEmpty() || done.future().isComplete()) {
+        if (ids.isEmpty() || bytes >= BYTES_MAX || done.future().isComplete()) {
             end();
             return;
         }
@@ -78,6 +80,7 @@ final class KeyTexts {
         String type = chunk.type(index);
         int start = chunk.payloadStart(index);
         int length = chunk.payloadLength(index);
+        bytes += length;
         String text = path.value(type, chunk.slab(), start, length, GroupLimits.NAME_BYTES_MAX);
         if (text != null && path.key(type, chunk.slab(), start, length) != KeyPath.NONE) {
             texts.put(id, text);

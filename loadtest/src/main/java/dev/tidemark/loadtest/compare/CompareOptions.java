@@ -219,7 +219,7 @@ record CompareOptions(
             values.putAll(Map.of("rounds", "2", "seconds", "1", "warm-up", "1", "jit", "3", "payloads", "quakes"));
         }
         if (List.of(arguments).contains("--keys") || List.of(arguments).contains("--later")) {
-values.putAll(Map.of("seconds", "2", "payloads", "flights"));
+            values.putAll(Map.of("seconds", "2", "payloads", "flights"));
         }
         if (List.of(arguments).contains("--many") || List.of(arguments).contains("--passing")) {
             values.putAll(Map.of("seconds", "2", "streams", "1000000", "payloads", "flights"));
