@@ -59,7 +59,7 @@ final class EraseRoutes {
                 json.ascii(",\"hint\":")
                         .string("collections keep their copies, under other ids; erase them too in: "
                                 + result.collections().stream()
-                                        .map(one -> exchange.caller().mayRead(new StreamName(one))
+                                        .map(one -> exchange.caller().mayRead(StreamName.ofUser(one))
                                                 ? one
                                                 : "one that this token may not read")
                                         .distinct()
