@@ -586,6 +586,7 @@ components:
         additionalProperties: false
         properties:
           type: {const: retry}
+          delayed: {type: boolean, description: True to make delayed events due too.}
           ids: {type: array, items: {$ref: '#/components/schemas/EventId'}}
 
   schemas:

@@ -733,6 +733,15 @@ export async function anOlderNodeGetsAReleaseForAPostponement({ append, consume,
   same([warnings.length, state, Math.round(dueInMs / 86_400_000)], [1, 'delayed', 7]);
 }
 
+export async function aMistypedPathWarns({ append, consume }, stream, { direct }) {
+  await append(stream, 1, direct);
+  const warnings = await warningsOf(() => {
+    const worker = consume(stream, 'g', () => { worker.close(); }, { ...direct, settings: { due_at: '@.typo' } });
+    return worker.done;
+  });
+  same(warnings.map(text => text.includes('path of due_at, @.typo')), [true]);
+}
+
 // ---- shared requests, settings, and handlers side by side
 
 const isShared = address => address.pathname.endsWith('/v1/events');

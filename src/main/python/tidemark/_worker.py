@@ -24,6 +24,7 @@ TAKE_WAIT = "20s"
 # Far below the usual ack_wait, which may be lowered while a worker runs.
 EXTEND_S_MAX = 1.0
 VERB_S = 10.0
+TROUBLE_S = 10.0
 CONCURRENCY_MAX = 256
 LAPSED = (
     "event %s of %s wasn't extended within ack_wait, so another worker may have got it too;"
@@ -47,6 +48,28 @@ class ConsumeOptions(TypedDict, total=False):
     on_gap: OnGap
 
 
+class TroubleWatch:
+    """Warns of each cause of a group's `trouble` once. The workers of one call share it."""
+
+    def __init__(self) -> None:
+        self._causes = {""}
+        self._next_s = -math.inf
+        self._had_events = False
+
+    def is_due(self, has_events: bool) -> bool:
+        """The first events get a look at once."""
+        if (self._had_events or not has_events) and time.monotonic() < self._next_s:
+            return False
+        self._had_events |= has_events
+        self._next_s = time.monotonic() + TROUBLE_S
+        return True
+
+    def note(self, label: str, trouble: str) -> None:
+        if (cause := re.sub(";.*|^the last .*? no ", "", trouble)) not in self._causes:
+            self._causes.add(cause)
+            log.warning("%s: %s", label, trouble)
+
+
 class Workers:
     """The workers of one session. Each has its own connections, so it can report to the server after `close`."""
 
@@ -62,6 +85,7 @@ class Workers:
         name, stop = options.get("consumer"), options.get("stop")
         name = f"worker-{uuid.uuid4().hex[:12]}" if name is None else name
         ended = False
+        trouble = TroubleWatch()
 
         def stopped() -> bool:
             return ended or self._closing or bool(stop and stop.is_set())
@@ -72,7 +96,7 @@ class Workers:
             try:
                 worker = Worker(self._connection.sibling(), stream, group, consumer, handler, stopped, options)
                 self._running.add(worker)
-                await worker.run()
+                await worker.run(trouble)
             finally:
                 ended = True
                 self._running -= {worker}
@@ -149,7 +173,7 @@ class Worker:
         self._failed: tuple[str, Json] | None = None
         self._take_unanswered = False
 
-    async def run(self) -> None:
+    async def run(self, trouble: TroubleWatch) -> None:
         try:
             settings = (await self._persist(self._join))["settings"]
             if wait := re.fullmatch(r"(\d+)(ms|[smhd])", settings["ack_wait"]):
@@ -157,7 +181,8 @@ class Worker:
             try:
                 async with self._runtime.repeating(self._keep_alive, min(EXTEND_S_MAX, self._ack_wait_s / 3)):
                     try:
-                        await self._work(settings["ordered"])
+                        has_path = settings.get("due_at") or settings.get("order_key")
+                        await self._work(settings["ordered"], trouble if has_path else None)
                     finally:
                         self._open = {}  # Ends a request of the timer.
             finally:
@@ -186,7 +211,7 @@ class Worker:
             await self._release_held()  # An earlier run may have died of these events, so their deliveries count.
         return group
 
-    async def _work(self, ordered: bool) -> None:
+    async def _work(self, ordered: bool, trouble: TroubleWatch | None) -> None:
         while not self._stopped():
             taken = await self._persist(self._take)
             self._extended_s = time.monotonic()
@@ -194,6 +219,10 @@ class Worker:
             self._open = {event.id: event for event in events}
             for gap in taken["gaps"]:
                 await self._runtime.call(self._on_gap, gap_of(gap))
+            if trouble and trouble.is_due(bool(events)):
+                with suppress(TidemarkError):  # The next take meets a failure that lasts.
+                    group = await self._connection.once("GET", self._path, self._watch, None, VERB_S)
+                    trouble.note(self._label, group.get("trouble", ""))
             if taken.get("finished") and not taken["events"]:
                 return
             for event in events:

@@ -62,6 +62,12 @@ def test_a_postponement_is_no_failure(client, stream, caplog):
         tidemark.Postponement(float("nan"))
 
 
+def test_a_mistyped_path_warns_once(client, stream, caplog):
+    client.append_all(stream, range(3), finish=True)
+    client.consume(stream, "g", lambda event: None, settings={"due_at": "@.typo"})
+    assert caplog.text.count("path of due_at, @.typo") == 1
+
+
 def test_an_interrupt_counts_only_the_event_under_way(client, stream, api):
     def handle(event):
         if event.data == 1:

@@ -49,9 +49,10 @@ function millisecondsOf(duration) {
  * @param {(event: Api.Delivery, signal?: AbortSignal) => unknown} onEvent
  * @param {{[K in keyof Api.ConsumeOptions]: NonNullable<Api.ConsumeOptions[K]>}} options
  * @param {NonNullable<Api.ConsumeOptions['onState']>} onState
+ * @param {(hasEvents: boolean) => Promise<void>} watch warns of the group's trouble
  * @returns {Api.Worker}
  */
-export function startWorker(stream, name, consumer, onEvent, options, onState) {
+export function startWorker(stream, name, consumer, onEvent, options, onState, watch) {
   const { url, token, max = 1 } = options;
   const onFailed = options.onFailed ?? ((event, failure) => console.warn(`event ${event.id} of '${stream}' failed`, failure));
   const onGap = options.onGap ?? (gap => console.warn(`group '${name}' has missed events of '${stream}'`, gap));
@@ -239,6 +240,7 @@ export function startWorker(stream, name, consumer, onEvent, options, onState) {
       held = { open: events, done: [] };
       extendedAt = Date.now();
       gaps.forEach(gap => tell(onGap, gap));
+      if (joined.settings.due_at || joined.settings.order_key) await watch(events.length > 0);
       if (isOver && events.length === 0) return tell(onState, 'ended', endOf(stream));
       idle = events.length === 0 && !more;
       while (held.open.length > 0 && !closing.signal.aborted) await handle(held.open[0]);

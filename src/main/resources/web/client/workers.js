@@ -1,5 +1,6 @@
 // Runs the workers of one call of `consume` side by side, and reports their states as one.
 import { startWorker } from './consume.js';
+import { group } from './group.js';
 import { checkTimeLimit, unknownIn, withoutNulls } from './options.js';
 import { FINISHED, tell, unusable } from './problems.js';
 
@@ -8,6 +9,7 @@ import { FINISHED, tell, unusable } from './problems.js';
 const CONSUME_OPTIONS = ['consumer', 'max', 'settings', 'url', 'token', 'onFailed', 'onGap', 'onFinish', 'onState', 'handlerTimeoutMs',
   'concurrency'];
 const CONCURRENCY_MAX = 256;
+const TROUBLE_MS = 10_000;
 
 /** @type {typeof Api.consume} */
 export function consume(stream, name, onEvent, given) {
@@ -21,6 +23,7 @@ export function consume(stream, name, onEvent, given) {
   }
   /** @type {string | undefined} */
   let last;
+  const watch = troubleWatch(stream, name, options);
   const workers = Array.from({ length: concurrency }, (_, at) => (
     startWorker(stream, name, at === 0 ? consumer : `${consumer}-${at + 1}`, onEvent, options, (...change) => {
       const [state, problem] = change;
@@ -31,11 +34,34 @@ export function consume(stream, name, onEvent, given) {
         if (problem?.type === FINISHED && options.onFinish) tell(options.onFinish);
       }
       onState(...change);
-    })));
+    }, watch)));
   const ends = workers.map(worker => worker.done);
   const done = Promise.allSettled(ends).then(() => Promise.all(ends)).then(() => {});
   done.catch(() => {}); // `onState` has told of the failure
   return { consumer, done, close: () => Promise.all(workers.map(worker => worker.close())).then(() => {}) };
+}
+
+/**
+ * Warns of each cause of a group's `trouble` once. The first events get a look at once.
+ *
+ * @param {string} stream
+ * @param {string} name
+ * @param {Api.ConsumeOptions} options
+ * @returns {(hasEvents: boolean) => Promise<void>} to be called after a take
+ */
+function troubleWatch(stream, name, { url, token }) {
+  const causes = new Set(['']);
+  let lookedAt = 0;
+  let hadEvents = false;
+  return async hasEvents => {
+    if ((hadEvents || !hasEvents) && Date.now() - lookedAt < TROUBLE_MS) return;
+    hadEvents ||= hasEvents;
+    lookedAt = Date.now();
+    const trouble = await group(stream, name, { url, token }).show().then(shown => shown.trouble ?? '', () => '');
+    const cause = trouble.replace(/;.*|^the last .*? no /g, '');
+    if (!causes.has(cause)) console.warn(`group '${name}' of '${stream}': ${trouble}`);
+    causes.add(cause);
+  };
 }
 
 /**

@@ -74,13 +74,22 @@ final class GroupList {
                         + StreamList.age(group.nextDueInMs().orElse(0));
     }
 
-    static String eventsHeading(boolean wide) {
-        return line("ID", "STATE", "DELIVERIES", "IDLE", "CONSUMER", "REASON", wide ? "LAST_FAILURE" : "");
+    static String eventsHeading(boolean wide, boolean keyed) {
+        return line(
+                wide,
+                "ID",
+                "STATE",
+                "DELIVERIES",
+                "IDLE",
+                "CONSUMER",
+                "REASON",
+                (keyed ? keyColumn("KEY") : "") + (wide ? "LAST_FAILURE" : ""));
     }
 
-    static String event(PendingEvent listed, boolean wide) {
+    static String event(PendingEvent listed, boolean wide, boolean keyed) {
         Group.Pending event = listed.info();
         return line(
+                wide,
                 event.id(),
                 event.state(),
                 Long.toString(event.deliveries()),
@@ -89,13 +98,20 @@ final class GroupList {
                 event.state().equals("scheduled")
                         ? "due in " + StreamList.age(listed.dueInMs().orElse(0))
                         : event.reason(),
-                wide ? listed.lastFailure() : "");
+                (keyed ? keyColumn(listed.key().orElse("-")) : "") + (wide ? listed.lastFailure() : ""));
     }
 
-    private static String line(Object... columns) {
+    private static String keyColumn(String key) {
+        return String.format(Locale.ROOT, "%-20s  ", Problem.visible(key));
+    }
+
+    private static String line(boolean wide, Object... columns) {
         // A long state takes its room from the next column.
         int width = 17 - Math.max(7, Math.min(16, columns[1].toString().length()));
-        return String.format(Locale.ROOT, "%-16s  %-7s  %" + width + "s  %6s  %-19s  %-14s  %s", columns)
+        return String.format(
+                                Locale.ROOT,
+                                "%-16s  %-7s  %" + width + "s  %6s  %-" + (wide ? 23 : 19) + "s  %-14s  %s",
+                                columns)
                         .stripTrailing()
                 + "\n";
     }

@@ -101,7 +101,8 @@ final class GroupsCommand implements Runnable {
             @Option(names = "--dead", description = "List its dead letters instead.") boolean dead,
             @Option(
                             names = "--wide",
-                            description = "Add each event's last failure to these lists (default on a terminal).")
+                            description =
+                                    "Add each event's key and last failure to these lists (default on a terminal).")
                     boolean wide) {
         if (pending && dead) {
             throw CommandFailure.usage("--pending and --dead exclude each other");
@@ -110,8 +111,12 @@ final class GroupsCommand implements Runnable {
             terminal.print(JsonText.indent(server.ask(client -> call(client, "GET", named))) + "\n");
         } else {
             boolean showsFailures = wide || terminal.outIsTerminal();
-            boolean hasFailures =
-                    ask(named, group -> printEvents(dead ? group.deadLetters() : group.pendingEvents(), showsFailures));
+            boolean hasFailures = ask(
+                    named,
+                    group -> printEvents(
+                            dead ? group.deadLetters() : group.pendingEvents(),
+                            showsFailures,
+                            showsFailures && group.show().orderKey().isPresent()));
             if (hasFailures && !showsFailures) {
                 terminal.flush();
                 terminal.note("--wide shows the last failure of each event");
@@ -121,12 +126,12 @@ final class GroupsCommand implements Runnable {
     }
 
     /** Returns true if an event has a last failure. */
-    private boolean printEvents(Stream<PendingEvent> events, boolean wide) {
+    private boolean printEvents(Stream<PendingEvent> events, boolean wide, boolean keyed) {
         boolean hasFailures = false;
-        terminal.print(GroupList.eventsHeading(wide));
+        terminal.print(GroupList.eventsHeading(wide, keyed));
         for (Iterator<PendingEvent> rest = events.iterator(); rest.hasNext(); ) {
             PendingEvent event = rest.next();
-            terminal.print(GroupList.event(event, wide));
+            terminal.print(GroupList.event(event, wide, keyed));
             hasFailures |= !event.lastFailure().isEmpty();
         }
         return hasFailures;
@@ -181,16 +186,26 @@ final class GroupsCommand implements Runnable {
     @Command(description = "Redeliver dead letters.", mixinStandardHelpOptions = true)
     void retry(
             @Mixin Named named,
+            @Option(names = "--delayed", description = "Also end the delay of events that have failed.")
+                    boolean delayed,
             @Parameters(index = "2..*", arity = "0..*", paramLabel = "ID", description = "The events (default: all).")
                     @Nullable
                     List<String> ids) {
-        report(named, ask(named, group -> ids == null ? group.retryAll() : group.retry(ids)), "due again");
+        if (delayed) {
+            report(named, ask(named, group -> group.retryWithDelayed(ids)), "dead or delayed event", "due again");
+            return;
+        }
+        report(
+                named,
+                ask(named, group -> ids == null ? group.retryAll() : group.retry(ids)),
+                "dead letter",
+                "due again");
     }
 
-    private void report(Named named, Group.Settled settled, String outcome) {
-        print(named, settled.count() + (settled.count() == 1 ? " dead letter is " : " dead letters are ") + outcome);
+    private void report(Named named, Group.Settled settled, String kind, String outcome) {
+        print(named, settled.count() + " " + kind + (settled.count() == 1 ? " is " : "s are ") + outcome);
         if (!settled.ignored().isEmpty()) {
-            throw CommandFailure.refused("these are no dead letters: " + String.join(" ", settled.ignored()));
+            throw CommandFailure.refused("these are no " + kind + "s: " + String.join(" ", settled.ignored()));
         }
     }
 
@@ -207,7 +222,7 @@ final class GroupsCommand implements Runnable {
         if (all && !yes && !terminal.agrees("Discard all dead letters of the group '" + named.group() + "'?")) {
             throw CommandFailure.refused("nothing was discarded");
         }
-        report(named, ask(named, group -> acknowledgeDead(group, ids)), "discarded");
+        report(named, ask(named, group -> acknowledgeDead(group, ids)), "dead letter", "discarded");
     }
 
     /**

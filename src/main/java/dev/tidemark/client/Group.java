@@ -238,6 +238,15 @@ public final class Group {
     }
 
     /**
+     * Retries dead letters, and also ends the delay of released events, which keep their count. Needs the right {@code manage}.
+     *
+     * @param ids null for all
+     */
+    public Settled retryWithDelayed(@Nullable List<String> ids) {
+        return settle("retry", ids == null ? Map.of("delayed", true) : Map.of("delayed", true, "ids", ids));
+    }
+
+    /**
      * Lists pending events.
      *
      * @param consumer null for those of all

@@ -35,6 +35,11 @@ public interface Handler {
         warn("a group has missed the events from " + gap.from() + " to " + gap.to() + " (" + gap.reason() + ")", null);
     }
 
+    /** Reports each cause of {@link GroupInfo#trouble} once, in a group with {@code due_at} or {@code order_key}. By default this is logged. */
+    default void onTrouble(String trouble) throws Exception {
+        warn(trouble, null);
+    }
+
     /** Reports that the stream is finished, and that each of its events is acknowledged or dead. The worker then ends without a failure. */
     default void onFinish() throws Exception {}
 

@@ -21,6 +21,7 @@ import org.jspecify.annotations.Nullable;
 public final class Worker implements AutoCloseable {
     private static final long LOOK_MS = 200;
 
+    final TroubleWatch trouble;
     private final String consumer;
     private final Handler handler;
     private final List<WorkerLoop> loops = new ArrayList<>();
@@ -31,6 +32,7 @@ public final class Worker implements AutoCloseable {
 
     Worker(Group group, Consume options, Handler handler) {
         this.handler = handler;
+        trouble = new TroubleWatch(group, handler);
         consumer = Objects.requireNonNullElseGet(options.consumer, Worker::randomName);
         for (int n = 1; n <= options.concurrency; n++) {
             loops.add(new WorkerLoop(this, n == 1 ? consumer : consumer + "-" + n, group, options, handler));

@@ -170,6 +170,7 @@ final class WorkerLoop {
             for (Gap gap : taken.gaps()) {
                 handler.gap(gap);
             }
+            worker.trouble.afterTake(settings, !taken.events().isEmpty());
             if (taken.finished() && taken.events().isEmpty()) {
                 worker.finished();
                 return;

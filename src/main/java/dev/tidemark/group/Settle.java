@@ -10,7 +10,7 @@ import org.jspecify.annotations.Nullable;
  *
  * @param consumer may be empty unless the verb is only for the holder
  * @param ids null stands for all dead events, and only goes with {@link Verb#RETRY}
- * @param delayMs for a release or a postponement; null gives a release a delay that grows with each delivery
+ * @param delayMs for a release or a postponement; null gives a release a delay that grows with each delivery. With 0, a retry also ends delays
  * @param reason for a rejection, or the failure behind a release; may be empty
  * @param untried for a release: true if no handler has got the events, so that their delivery doesn't count
  * @param rest for a release
@@ -84,6 +84,10 @@ public record Settle(
 
     public Settle(Verb verb, String consumer, @Nullable List<Position> ids, @Nullable Long delayMs, String reason) {
         this(verb, consumer, ids, delayMs, reason, false, Rest.STAYS);
+    }
+
+    public boolean endsDelays() {
+        return verb == Verb.RETRY && Long.valueOf(0).equals(delayMs);
     }
 
     /** A release of events that no handler has got. */

@@ -188,6 +188,19 @@ class FailingJobsIT {
         }
 
         @Test
+        void aStuckKeyIsListedAndItsDelayCanBeEnded() {
+            GroupCaller group = filled("stuck", 1, "{'order_key':'@'}");
+            group.settle("release", "a", group.take("a", 1, "10s"), ",'delay':'1h','reason':'down'");
+            String list = Command.against(SERVER.url(), "groups", "show", "stuck", "g", "--pending", "--wide")
+                    .text();
+            assertTrue(list.matches(".* KEY +LAST_FAILURE\n.* 0 +down\n"), list);
+            assertEquals(0, tidemark.group("stuck", "g").retryAll().count());
+            Command.against(SERVER.url(), "groups", "retry", "stuck", "g", "--delayed")
+                    .succeeded();
+            assertEquals(2, group.take("a", 1, "0s").get(0).getInteger("deliveries"));
+        }
+
+        @Test
         void aJobThatTimesOutIsReportedAsADeadLetter() {
             filled("late", 0, ONE_TRY);
             var unused = tidemark.producer("late").append(NewEvent.text("more than a pipe holds".repeat(10_000)));

@@ -90,6 +90,7 @@ class JavaScriptIT {
             "onlyTheBadEventDiesAndSaysWhy",
             "aHandlerThatHangsFailsAtItsLimit",
             "aWorkerFallsBackForAnOlderServer",
+            "aMistypedPathWarns",
             "anOlderNodeGetsAReleaseForAPostponement",
             "handlersRunSideBySideAndEndAsOne",
             "aWorkerWarnsWhenItCouldNotExtend");

@@ -127,6 +127,7 @@ class DueAtTest extends OneGroup {
         PendingPage.Event dead = pending(true).get(0);
         assertEquals("due_at", dead.reason());
         assertTrue(dead.failure().contains(cause), dead::failure);
+        assertTrouble(cause);
         settle(Verb.RETRY, "", 1);
         restart();
         assertEquals("1x1", take("x", 9));

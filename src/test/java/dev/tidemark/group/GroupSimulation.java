@@ -392,7 +392,7 @@ final class GroupSimulation {
         List<Position> ids = verb == Settle.Verb.RETRY ? null : some(group, consumer);
         Long delayMs =
                 verb == Settle.Verb.POSTPONE ? pick(WAITS_MS) : random.nextBoolean() ? null : pick(List.of(0L, 50L));
-        Settle settle = new Settle(verb, consumer, ids, delayMs, "");
+        Settle settle = new Settle(verb, consumer, ids, verb == Settle.Verb.RETRY && !waits ? null : delayMs, "");
         Consumer<Position> acknowledged = verb == Settle.Verb.ACK ? group.acknowledges(ids) : end -> {};
         if (verb == Settle.Verb.RETRY) {
             group.disorders();

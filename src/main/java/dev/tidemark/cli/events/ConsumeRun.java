@@ -59,19 +59,13 @@ final class ConsumeRun implements Handler {
         Worker worker = server.consume(stream, group, options, this);
         Thread atStop = new Thread(worker::close, "stopped");
         Runtime.getRuntime().addShutdownHook(atStop);
-        try (TroubleWatch watch = new TroubleWatch(server.group(stream, group), this::note)) {
-            watch.start();
+        try {
             worker.done().join();
-            watch.look();
         } catch (CompletionException e) {
             throw e.getCause() instanceof TidemarkException end ? failure(end) : e;
         } finally {
             StopSignal.remove(atStop);
         }
-    }
-
-    private synchronized void note(String text) {
-        terminal.note(text);
     }
 
     private RuntimeException failure(TidemarkException end) {
@@ -120,6 +114,11 @@ final class ConsumeRun implements Handler {
         if (!(why instanceof Rejection)) {
             terminal.note(event.id() + ": that was its last delivery; it is a dead letter");
         }
+    }
+
+    @Override
+    public synchronized void onTrouble(String trouble) {
+        terminal.note(trouble);
     }
 
     @Override

@@ -81,6 +81,18 @@ final class Blockage {
                 + Problem.visible(lack) + "; if the path is wrong, create another group";
     }
 
+    /** Empty unless a wrong due time has made a dead letter, which no handler has seen. */
+    static String wrongTime(Ledger ledger, Group group) {
+        return group.settings.dueAt() == null
+                ? ""
+                : group.dead.values().stream()
+                        .filter(kept -> kept.dueMs < 0 && kept.mark.deliveries() == 0)
+                        .findFirst()
+                        .map(kept -> "a job is a dead letter, as " + DueTime.fault(kept.dueMs) + "; the first is "
+                                + ledger.source.id().generation().idText(kept.id))
+                        .orElse("");
+    }
+
     /** Empty unless other events of an ordered group wait for a postponed one. */
     static String postponedTurn(Ledger ledger, Group group, boolean hasMore) {
         Kept awaited = group.awaited();

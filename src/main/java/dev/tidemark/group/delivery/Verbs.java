@@ -10,6 +10,7 @@ import dev.tidemark.group.Groups;
 import dev.tidemark.group.Notices;
 import dev.tidemark.group.Release;
 import dev.tidemark.group.Settle;
+import dev.tidemark.group.State;
 import dev.tidemark.group.journal.Change;
 import dev.tidemark.group.journal.KnownGap;
 import dev.tidemark.group.journal.Mark;
@@ -362,7 +363,13 @@ final class Verbs {
         if (holder != null) {
             holder.seenMs = ledger.ports.nowMs();
         }
-        List<Position> ids = settle.ids() == null ? List.copyOf(group.dead.keySet()) : settle.ids();
+        List<Position> ids = settle.ids() == null
+                ? Stream.concat(
+                                group.dead.values().stream(),
+                                group.delayed.stream().filter(kept -> settle.endsDelays()))
+                        .map(kept -> kept.id)
+                        .toList()
+                : settle.ids();
         Set<Kept> found = new LinkedHashSet<>();
         List<Position> ignored = new ArrayList<>();
         for (Position id : ids) {
@@ -385,7 +392,9 @@ final class Verbs {
             case POSTPONE -> postpone(found, Objects.requireNonNull(settle.delayMs()));
             case EXTEND -> found.forEach(group::extend);
             case REJECT -> found.forEach(kept -> mark(kept, kept.mark.dead(reason)));
-            case RETRY -> found.forEach(kept -> mark(kept, kept.mark.dueWith(0)));
+            case RETRY ->
+                found.forEach(
+                        kept -> mark(kept, kept.mark.state() == State.DEAD ? kept.mark.dueWith(0) : kept.mark.due()));
         }
         return new Groups.Settled(found.size(), ignored, 0);
     }
@@ -454,7 +463,8 @@ final class Verbs {
         Kept kept = group.pending.get(id);
         return switch (settle.verb()) {
             case ACK -> kept == null ? group.dead.get(id) : kept;
-            case RETRY -> group.dead.get(id);
+            case RETRY ->
+                settle.endsDelays() && kept != null && kept.mark.state() == State.DELAYED ? kept : group.dead.get(id);
             case RELEASE, EXTEND, REJECT, POSTPONE -> kept != null && kept.isHeldBy(settle.consumer()) ? kept : null;
         };
     }

@@ -207,6 +207,7 @@ final class Views {
                         Blockage.wrongPath(group),
                         Blockage.of(ledger, group, id != null, keys),
                         Blockage.postponedTurn(ledger, group, id != null),
+                        Blockage.wrongTime(ledger, group),
                         EarlyRemoval.of(ledger, group, id));
     }
 

@@ -172,6 +172,7 @@ public final class GroupRequest {
                 switch (verb) {
                     case RELEASE -> List.of(first, "ids", "delay", "reason", "untried", "rest_untried");
                     case POSTPONE -> List.of(first, "ids", "delay");
+                    case RETRY -> List.of(first, "ids", "delayed");
                     case REJECT -> List.of(first, "ids", "reason");
                     default -> List.of(first, "ids");
                 });
@@ -179,7 +180,7 @@ public final class GroupRequest {
                 verb,
                 consumer,
                 ids("ids"),
-                durationMs("delay", verb.delayMsMax()),
+                flag("delayed") ? Long.valueOf(0) : durationMs("delay", verb.delayMsMax()),
                 text("reason"),
                 flag("untried"),
                 flag("rest_untried") ? Settle.Rest.UNTRIED : Settle.Rest.STAYS);
