@@ -82,6 +82,12 @@ class GroupSimulationTest {
         assertTrue(seeds == 1 || wakes > seeds);
     }
 
+    /** In this seed, a retried dead letter waits for a postponed event, and fills {@code max_pending}. */
+    @Test
+    void aRetriedEventDoesNotBlockInSilence() {
+        assertDoesNotThrow(() -> run(1_101, new GroupSimulation(1_101, GroupMutant.NONE, true, true)));
+    }
+
     @Test
     void aSeedGivesTheSameTrace() {
         assertEquals(run(7, GroupMutant.NONE).trace, run(7, GroupMutant.NONE).trace);

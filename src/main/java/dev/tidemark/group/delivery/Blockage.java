@@ -110,8 +110,14 @@ final class Blockage {
     }
 
     private static boolean isFullOfWaiting(Group group) {
+        // A retried dead letter can wait for its key too.
+        int queued = group.pending.size()
+                - group.held.size()
+                - group.delayed.size()
+                - group.due.size()
+                - group.scheduled.size();
         return group.keys != null
-                && group.keys.waiting() > 0
+                && group.keys.waiting() + queued > 0
                 && (group.roomToKeep() == 0 || (group.roomToPass() == 0 && group.roomForKeys() > 0));
     }
 

@@ -43,8 +43,7 @@ final class LaterRun {
                 HttpGroup unused = begin(server, side);
             }
             server = server.restart(options.server());
-            Table table =
-                    new Table("group with `due_at`", "due jobs/s", "of the first", "first take after a restart, ms");
+            Table table = new Table("group with `due_at`", "due jobs/s", "of the first", "load after a restart, ms");
             for (Side side : SIDES) {
                 table.row(
                         side.title,
@@ -52,7 +51,7 @@ final class LaterRun {
                         side.equals(PLAIN)
                                 ? ""
                                 : rates.ratios(side, PLAIN, rate -> rate).shown(),
-                        Unit.MILLISECONDS.number(takeOneMs(group(server, side))));
+                        Unit.MILLISECONDS.number(loadMs(group(server, side))));
             }
             server = server.restart(options.server().with(Map.of("TIDEMARK_TEST_CLOCK_OFFSET", "3d")));
             return table + "\nOnce they are due, the shuffled jobs come from the archive at "
@@ -95,21 +94,27 @@ final class LaterRun {
     private static HttpGroup begin(Tidemark server, Side side) throws IOException {
         HttpGroup group = group(server, side);
         group.create(SETTINGS);
-        double unused = takeOneMs(group);
+        takeOne(group);
         return group;
     }
 
-    private static double takeOneMs(HttpGroup group) throws IOException {
+    /** A view loads only its own journal. A take would load all, to count their events. */
+    private static double loadMs(HttpGroup group) throws IOException {
+        long beganNs = System.nanoTime();
+        group.check(1);
+        return (System.nanoTime() - beganNs) / 1e6;
+    }
+
+    private static void takeOne(HttpGroup group) throws IOException {
         try (Http http = new Http(group.port())) {
-            long beganNs = System.nanoTime();
+
             List<String> ids = group.take(http, "first", 1, List.of());
-            double ms = (System.nanoTime() - beganNs) / 1e6;
+
             if (ids.isEmpty()) {
                 throw new IOException(
                         "no job of stream " + group.stream() + " came; the server needs a heap of 256 MiB");
             }
             group.ack(http, ids);
-            return ms;
         }
     }
 
@@ -134,7 +139,7 @@ final class LaterRun {
 
     /** Overdue jobs go first, so no other job is counted. */
     private double overdue(HttpGroup group) throws IOException, InterruptedException {
-        double unused = takeOneMs(group);
+        takeOne(group);
         return Consumer.together(
                         group.consumers(BATCH, true),
                         SCHEDULED - BATCH,
