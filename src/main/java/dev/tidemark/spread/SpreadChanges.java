@@ -179,7 +179,11 @@ public final class SpreadChanges implements Streams {
             case CREATING ->
                 directory
                         .secure(head)
-                        .compose(secured -> conform(head))
+                        // A head with a loss may have been live, so that its missing members had events.
+                        .compose(secured -> head.record().losses().isEmpty()
+                                ? Future.succeededFuture()
+                                : directory.endCreation(head, Membership.State.LIVE))
+                        .compose(decided -> conform(head))
                         .compose(agreed -> directory.endCreation(head, Membership.State.LIVE));
             case LIVE -> conform(head);
             case DELETING -> conform(head).compose(gone -> directory.removeHead(head));

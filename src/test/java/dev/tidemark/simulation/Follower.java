@@ -37,6 +37,9 @@ final class Follower {
     /** The ranges that this reader hasn't asked for. */
     private final List<Gap> skipped = new ArrayList<>();
 
+    /** The passed events whose gap may still come. With stripes or a window, an archived loss is told at its end. */
+    private final NavigableSet<Position> owed = new TreeSet<>();
+
     final NavigableSet<Position> got = new TreeSet<>();
 
     /** Null before the first event. */
@@ -128,8 +131,26 @@ final class Follower {
         if (through.isAfter(passed)) {
             stream.events.subMap(passed, false, through, true).keySet().stream()
                     .filter(id -> !got.contains(id) && !History.liesIn(skipped, id))
-                    .forEach(id -> stream.miss("a follower", id, gaps, got.floor(id) == null));
+                    .forEach(id -> {
+                        if (stream.mayLack(id)
+                                && !stream.kind.arrivesInOrder()
+                                && stream.kind != StreamKind.SPREAD
+                                && !History.liesIn(gaps, id)) {
+                            owed.add(id);
+                        } else {
+                            miss(id);
+                        }
+                    });
         }
+        if (through.equals(Position.MAX)) {
+            owed.stream()
+                    .filter(id -> skipped.stream().noneMatch(skip -> skip.to().isAfter(id)))
+                    .forEach(this::miss);
+        }
+    }
+
+    private void miss(Position id) {
+        stream.miss("a follower", id, gaps, got.floor(id) == null);
     }
 
     final class Session implements Subscriber {

@@ -172,6 +172,27 @@ class SpreadFaultsTest {
     }
 
     @Test
+    void membersHaveAGapIfOnlyTheBeginningOfTheirCreationSurvives() throws Exception {
+        NodeScene.play(scene -> {
+            Future<?> creation = scene.writers().create(SPREAD);
+            scene.runUntil(
+                    "a member exists", () -> scene.keys(SPREAD, 1).executed(FakeLiveLog.Command.CREATE_STREAM) > 0);
+            scene.world().refusedWrites = ".*";
+            scene.await(creation);
+            History stream = scene.shards().model.look(SPREAD);
+            scene.appendToEach(stream, 2);
+            for (Owner node : List.copyOf(scene.site().processes)) {
+                scene.site().kill(node, false);
+            }
+            scene.shards().emptyRedis();
+            scene.world().refusedWrites = "";
+            scene.site().start();
+            scene.settle();
+            scene.checkWhole(stream);
+        });
+    }
+
+    @Test
     void aMemberThatIsLostIsMadeAnewWithAGap() throws Exception {
         NodeScene.play(scene -> {
             int shard = scene.site().shardOf(SPREAD.stream, 2);
