@@ -2843,7 +2843,7 @@ components:
       description: Without `ids`, all dead letters are meant.
       additionalProperties: false
       properties:
-        delayed: {type: boolean, description: True to make delayed events due too. They keep their count.}
+        delayed: {type: boolean, description: True to make delayed events and the scheduled ones among `ids` due too. They keep their count.}
         consumer: {$ref: '#/components/schemas/ConsumerName'}
         ids: {$ref: '#/components/schemas/EventIds'}
 

@@ -94,7 +94,8 @@ public record GroupSettings(
                         "unknown setting '" + Problem.quote(key) + "'; allowed are after, "
                                 + String.join(", ", all.keySet()));
             }
-            all.put(key, value == null ? defaults.get(key) : value);
+            boolean unsets = NONE.equals(value) && (key.equals("delay") || key.equals("max_waiting"));
+            all.put(key, value == null || unsets ? defaults.get(key) : value);
         });
         return new GroupSettings(
                 NONE.equals(all.get("ack_wait"))

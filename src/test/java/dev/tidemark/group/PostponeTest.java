@@ -14,6 +14,7 @@ import java.util.Map;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.EnumSource;
 
 /** The rules of postponed events in each kind of group. */
@@ -121,6 +122,26 @@ class PostponeTest extends OneGroup {
         append("c");
         create("delay", "31d");
         assertTrouble(limit.key());
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "delay, none, 1x1 3x1, 2x1",
+        "ordered, true, 1x1, 2x1 3x1",
+        "order_key, @.key, 1x1, 2x1",
+        "due_at, @.at, 1x1 3x1, 2x1"
+    })
+    void aPostponementOutlivesAMoveBackUntilARetryEndsIt(String setting, String value, String before, String after) {
+        append("abb");
+        create(setting, value);
+        assertEquals("1x1 2x1", take("x", 2));
+        settle(Verb.ACK, "x", 1);
+        now(groups.move(id, Start.EARLIEST));
+        postpone(DAY_MS, 2);
+        assertEquals(before, take("x", 9));
+        assertEquals("", take("x", 9));
+        now(groups.settle(id, new Settle(Verb.RETRY, "", ids(2), 0L, "")));
+        assertEquals(after, take("x", 9));
     }
 
     @Test

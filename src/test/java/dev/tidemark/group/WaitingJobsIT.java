@@ -147,7 +147,7 @@ class WaitingJobsIT {
                 .map(view -> view.toString().contains("secret"))
                 .toList();
         assertEquals(List.of(true, true, true, false, false), shown.get());
-        keyed.settle("postpone", "a", held, ",'delay':'300ms'");
+        keyed.settle("postpone", "a", held, ",'delay':'30d'");
         for (String id : Api.ids(due.pending("?dead=true"))) {
             assertEquals(
                     2,

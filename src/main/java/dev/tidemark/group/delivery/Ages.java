@@ -48,7 +48,9 @@ record Ages(Ledger ledger, Group group) {
         if (kept.dueMs > 0) {
             return kept.dueMs;
         }
-        return kept.id.hasTime() ? kept.id.ms() + group.settings.delayMs() : kept.mark.givenMs();
+        // The delay may have been raised since the delivery.
+        long latestMs = kept.mark.givenMs() == 0 ? Long.MAX_VALUE : Math.max(kept.id.ms(), kept.mark.givenMs());
+        return kept.id.hasTime() ? Math.min(latestMs, kept.id.ms() + group.settings.delayMs()) : kept.mark.givenMs();
     }
 
     /** Clients take 0 for "nothing is left", so events that aren't due count as 1. */

@@ -137,7 +137,7 @@ final class Blockage {
             advice = "raise max_pending";
         }
         return "no new keys are delivered, because waiting events fill " + limit + "; " + longest + "; " + advice
-                + "; if that event is stuck, acknowledge or reject it";
+                + "; if that event is stuck, acknowledge it, or end its wait with groups retry --delayed";
     }
 
     private static String delays(Ledger ledger, Group group) {

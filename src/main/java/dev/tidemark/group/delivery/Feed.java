@@ -59,6 +59,7 @@ final class Feed {
     }
 
     private final Source source;
+    private final Group group;
     private final @Nullable Sieve sieve;
     private final Deque<Item> items = new ArrayDeque<>();
 
@@ -88,6 +89,7 @@ final class Feed {
 
     Feed(Source source, Group group) {
         this.source = source;
+        this.group = group;
         delayMs = group.settings.delayMs();
         String filter = group.settings.filter();
         sieve = filter == null ? null : new Sieve(Filter.parse(filter));
@@ -253,10 +255,34 @@ final class Feed {
         for (Slice kept :
                 all.isEmpty() ? List.<Slice>of() : sieve == null ? withoutBlanks(all) : sieve.keep(List.of(all))) {
             skip(new Slice(all.chunk(), from, kept.from()), kept.from() - from);
-            addKept(kept);
+            addUnscheduled(kept);
             from = kept.to();
         }
         skip(new Slice(all.chunk(), from, all.to()), all.to() - from);
+    }
+
+    /** After a move back, the position passes scheduled events, and they keep their time. */
+    private void addUnscheduled(Slice all) {
+        Chunk chunk = all.chunk();
+        int from = all.from();
+        boolean repeats =
+                !group.scheduled.isEmpty() && !all.isEmpty() && !all.first().isAfter(group.pending.lastKey());
+        for (int i = from; repeats && i < all.to(); i++) {
+            Kept kept = group.pending.get(chunk.position(i));
+            if (kept != null && kept.isScheduled()) {
+                addKept(new Slice(chunk, from, i));
+                skip(new Slice(chunk, i, i + 1), 0);
+                from = i + 1;
+            }
+        }
+        addKept(new Slice(chunk, from, all.to()));
+    }
+
+    /** The id after which no event may be taken. An ordered group stops at a postponed one. */
+    private Position endOfTurn() {
+        return group.settings.ordered()
+                ? group.scheduled.stream().map(kept -> kept.id).reduce(Position.MAX, Position::min)
+                : Position.MAX;
     }
 
     static boolean isBlank(Slice events, int number) {
@@ -390,7 +416,8 @@ final class Feed {
         Passed passed = new Passed();
         int eventsEnd = events - eventsMax;
         long bytesEnd = bytes - bytesMax;
-        while (!items.isEmpty()) {
+        Position end = endOfTurn();
+        while (!items.isEmpty() && (passed.position == null || passed.position.isBefore(end))) {
             Item item = items.element();
             boolean full = events <= eventsEnd || (bytes <= bytesEnd && !passed.events.isEmpty());
             if (!item.isSkipped() && (full || (item.gap != null && stopsAtGap))) {

@@ -82,6 +82,9 @@ final class Group {
     /** True if an event with one was passed since the load. */
     boolean hasSeenKey;
 
+    /** True if an event above the position was postponed or woken since the {@link Feed} was made. */
+    boolean outdatesFeed;
+
     /** Heap of the failures of pending and dead events. */
     private long failureBytes;
 

@@ -96,9 +96,7 @@ final class KeySearch implements Search {
         private boolean makesRoomFor(Position id) {
             Kept again = group.hasPendingAbove() ? group.pending.get(id) : null;
             roomToPass--;
-            if (again != null && again.isScheduled()) {
-                return roomToPass >= 0;
-            }
+
             if (again != null) {
                 // The acknowledgement of a held event would take it out of the replay.
                 return again.mark.state() != State.HELD;

@@ -58,6 +58,7 @@ final class Takes {
         final long reads;
         boolean overdue;
         boolean hasFetched;
+        boolean hasSoughtErased;
         Runnable cancelTimer = () -> {};
 
         Waiting(Take take, Lease handed, long ask, long reads) {
@@ -85,6 +86,7 @@ final class Takes {
     private final Group group;
     private final Verbs verbs;
     private final Views views;
+    private final ErasedJobs erased;
     private final EventLoop loop;
 
     /** By ticket, oldest first. */
@@ -129,6 +131,7 @@ final class Takes {
 
     Takes(Ledger ledger, Group group, Verbs verbs, Views views) {
         this.views = views;
+        erased = new ErasedJobs(ledger, group, verbs);
         this.ledger = ledger;
         this.group = group;
         this.verbs = verbs;
@@ -297,6 +300,14 @@ final class Takes {
             return Turn.ANSWERED;
         }
         Throwable away = failedAsk == ask ? failure : null;
+        if (away == null && !next.hasSoughtErased && erased.hasWork()) {
+            next.hasSoughtErased = true;
+            return read(take, erased::step);
+        }
+        if (group.outdatesFeed) {
+            group.outdatesFeed = false;
+            feed = null;
+        }
         Feed ahead = feed == null ? new Feed(ledger.source, group) : feed;
         feed = ahead;
         ahead.admitDue(ledger.ports.clock().wallMs());
@@ -317,6 +328,9 @@ final class Takes {
         Gap stop = group.settings.stopsAtGap() && offer.due().isEmpty() && untold.isEmpty() ? ahead.gapAhead() : null;
         if (stop != null) {
             return stop(next, stop, ahead.hasEventsWithin(stop));
+        }
+        if (!hasNews && away == null && next.waits() && erased.hasWork()) {
+            return read(take, erased::step);
         }
         if (!hasNews) {
             place(next, ahead, next.waits() && ledger.source.finish() == null ? PLACE_MS : 0);

@@ -265,6 +265,7 @@ final class Verbs {
                 mark(first, first.mark.failed(DueTime.fault(first.dueMs)).dead("due_at"));
             } else if (first.dueMs <= wallMs && room > 0) {
                 mark(first, first.mark.due());
+                group.outdatesFeed |= first.id.isAfter(group.position);
                 // With keys, an event that isn't the first of its key takes no place.
                 room = room > 1 ? room - 1 : group.roomToWake();
             } else {
@@ -392,11 +393,23 @@ final class Verbs {
             case POSTPONE -> postpone(found, Objects.requireNonNull(settle.delayMs()));
             case EXTEND -> found.forEach(group::extend);
             case REJECT -> found.forEach(kept -> mark(kept, kept.mark.dead(reason)));
-            case RETRY ->
-                found.forEach(
-                        kept -> mark(kept, kept.mark.state() == State.DEAD ? kept.mark.dueWith(0) : kept.mark.due()));
+            case RETRY -> found.forEach(this::retry);
         }
         return new Groups.Settled(found.size(), ignored, 0);
+    }
+
+    private void retry(Kept kept) {
+        if (kept.isScheduled()) {
+            bringForward(kept);
+        } else {
+            mark(kept, kept.mark.state() == State.DEAD ? kept.mark.dueWith(0) : kept.mark.due());
+        }
+    }
+
+    /** Ends the wait of a scheduled event, which still needs a place in {@code max_pending}. */
+    void bringForward(Kept kept) {
+        change(group.hold(
+                kept, kept.mark, Math.min(kept.dueMs, ledger.ports.clock().wallMs())));
     }
 
     private Groups.Settled releaseHeld(Settle settle, Set<Kept> found, List<Position> ignored) {
@@ -432,6 +445,7 @@ final class Verbs {
     private void postpone(Set<Kept> events, long delayMs) {
         long dueMs = ledger.ports.clock().wallMs() + delayMs;
         events.forEach(kept -> change(group.hold(kept, kept.mark.postponed(), dueMs)));
+        group.outdatesFeed |= events.stream().anyMatch(kept -> kept.id.isAfter(group.position));
         heldAfter(events).forEach(kept -> mark(kept, kept.mark.untried()));
     }
 
@@ -464,7 +478,9 @@ final class Verbs {
         return switch (settle.verb()) {
             case ACK -> kept == null ? group.dead.get(id) : kept;
             case RETRY ->
-                settle.endsDelays() && kept != null && kept.mark.state() == State.DELAYED ? kept : group.dead.get(id);
+                settle.endsDelays() && kept != null && (kept.mark.state() == State.DELAYED || kept.isScheduled())
+                        ? kept
+                        : group.dead.get(id);
             case RELEASE, EXTEND, REJECT, POSTPONE -> kept != null && kept.isHeldBy(settle.consumer()) ? kept : null;
         };
     }

@@ -1,0 +1,62 @@
+package dev.tidemark.group.delivery;
+
+import dev.tidemark.event.id.Position;
+import dev.tidemark.runtime.Lease;
+import io.vertx.core.Future;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/** After an erasure, looks through the postponed events that others wait for. Erased ones are due at once, so that a take drops them. One event loop. */
+final class ErasedJobs {
+    private static final int IDS_AT_ONCE = 100;
+
+    private final Ledger ledger;
+    private final Group group;
+    private final Verbs verbs;
+    private long erasures;
+
+    /** The last id that the present round has read; null between rounds. */
+    private @Nullable Position reached;
+
+    ErasedJobs(Ledger ledger, Group group, Verbs verbs) {
+        this.ledger = ledger;
+        this.group = group;
+        this.verbs = verbs;
+    }
+
+    boolean hasWork() {
+        return !group.scheduled.isEmpty()
+                && (group.keys != null || group.settings.ordered())
+                && (reached != null || erasures != ledger.source.erasures());
+    }
+
+    /** Reads some events. Never fails: those that can't be read keep their time. */
+    Future<Void> step(Lease room) {
+        erasures = reached == null ? ledger.source.erasures() : erasures;
+        List<Position> ids = group.pending.tailMap(reached == null ? Position.ZERO : reached, false).values().stream()
+                .filter(Kept::isScheduled)
+                .limit(IDS_AT_ONCE)
+                .map(kept -> kept.id)
+                .toList();
+        return Fetch.of(ledger, ids, Feed.PAGE_BYTES, room)
+                .map(found -> {
+                    found.gone.keySet().forEach(this::bringForward);
+                    found.events.values().stream()
+                            .filter(event -> Feed.isBlank(event, 0))
+                            .forEach(event -> bringForward(event.first()));
+                    return found.events.size() + found.gone.size();
+                })
+                .otherwise(ids.size())
+                .andThen(read -> reached =
+                        read.result() == ids.size() && ids.size() < IDS_AT_ONCE ? null : ids.get(read.result() - 1))
+                .mapEmpty();
+    }
+
+    private void bringForward(Position id) {
+        Kept kept = group.pending.get(id);
+        if (kept != null && kept.isScheduled() && ledger.has(group)) {
+            verbs.bringForward(kept);
+            verbs.wake();
+        }
+    }
+}
