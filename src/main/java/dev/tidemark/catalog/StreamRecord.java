@@ -240,6 +240,11 @@ public record StreamRecord(
                 erasure);
     }
 
+    /** A time shortly after this member was made in the place of a lost one; 0 for any other stream. */
+    public long madeAnewMs() {
+        return membership == null ? 0 : membership.lostBelowMs();
+    }
+
     /** The newest loss of a stripe; null if it has had none. */
     public @Nullable StoredLoss loss(int stripe) {
         return losses.stream().filter(loss -> loss.stripe() == stripe).findAny().orElse(null);

@@ -17,6 +17,7 @@ import dev.tidemark.stream.LiveStream;
 import io.vertx.core.Future;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executors;
 import java.util.function.BiConsumer;
@@ -41,6 +42,9 @@ public final class ArchiveStreamStore implements RecordStore, KeyNote.Store {
     private final ObjIntConsumer<StreamId> removed;
     /** The streams that have a folder, deleted ones too until that is removed. Those with a row in the shared queue may be missing. */
     private final Map<StreamId, CatalogEntry> known = new ConcurrentHashMap<>();
+
+    /** The deleted streams of which something is left. A member may be made anew under the same id. */
+    private final Set<StreamId> removing = ConcurrentHashMap.newKeySet();
 
     /**
      * @param creating runs the write of each new stream's record, on the stream's lane
@@ -101,6 +105,10 @@ public final class ArchiveStreamStore implements RecordStore, KeyNote.Store {
     @Override
     public Future<Void> create(CatalogEntry stream) {
         StreamRecord record = stream.record();
+        if (removing.contains(record.id())) {
+            return Future.failedFuture(Problem.unavailable(
+                    Problem.Stored.NO, "stream '" + record.id().name() + "' is still being deleted"));
+        }
         return written(record, () -> {
                     throwIfAllAreAbsent();
                     records.throwIfFull();
@@ -253,6 +261,7 @@ public final class ArchiveStreamStore implements RecordStore, KeyNote.Store {
     }
 
     private Future<Void> removeNow(StreamId stream, int stripes) {
+        removing.add(stream);
         return fold.of(stream)
                 .quiet(stream)
                 .compose(quiet -> liveLog.delete(stream, stripes))
@@ -261,6 +270,7 @@ public final class ArchiveStreamStore implements RecordStore, KeyNote.Store {
                     removed.accept(stream, stripes);
                     known.remove(stream);
                     fold.of(stream).forget(stream);
+                    removing.remove(stream);
                     return stream;
                 }))
                 .mapEmpty();

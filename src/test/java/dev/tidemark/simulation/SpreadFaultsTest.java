@@ -193,6 +193,33 @@ class SpreadFaultsTest {
     }
 
     @Test
+    void aStreamWhoseDeletionIsLostHalfwayKeepsLaterEvents() throws Exception {
+        NodeScene.play(scene -> {
+            History stream = scene.create(SPREAD);
+            scene.world().refusedWrites = "put s/spread/.*";
+            var unused = scene.writers().delete(stream);
+            scene.runUntil(
+                    "a member is gone", () -> scene.keys(SPREAD, 1).executed(FakeLiveLog.Command.DELETE_STREAM) > 0);
+            scene.site().kill(scene.owner(SPREAD, 0), false);
+            scene.world().refusedWrites = "";
+            scene.shards().emptyRedis();
+            int created = scene.keys(SPREAD, 1).executed(FakeLiveLog.Command.CREATE_STREAM);
+            scene.site().start();
+            scene.runUntil(
+                    "the member is back",
+                    () -> scene.keys(SPREAD, 1).executed(FakeLiveLog.Command.CREATE_STREAM) > created);
+            scene.world().refusedWrites = "put s/spread/.*";
+            scene.site().run(20_000);
+            scene.appendToEach(stream, 2);
+            scene.site().kill(scene.owner(SPREAD, 1), false);
+            scene.world().refusedWrites = "";
+            scene.site().start();
+            scene.settle();
+            scene.checkWhole(stream);
+        });
+    }
+
+    @Test
     void aMemberThatIsLostIsMadeAnewWithAGap() throws Exception {
         NodeScene.play(scene -> {
             int shard = scene.site().shardOf(SPREAD.stream, 2);

@@ -54,7 +54,16 @@ public final class FromRedis implements Storage {
         wait = new TierWait(ground.vertx());
         Supplier<StreamDirectory> attached = () -> Objects.requireNonNull(streams);
         // The next owner finds the tombstones in Redis, and sees to the tier.
-        records = new RedisRecords(ground, interim, attached, (record, removal) -> removal);
+        records = new RedisRecords(
+                ground,
+                interim,
+                attached,
+                (record, removal) -> removal,
+                stream -> ground.liveLog()
+                        .tombstones()
+                        .map(all -> all.stream()
+                                .anyMatch(text ->
+                                        text.contains(stream.generation().toString()))));
         retelling = new Retelling(ground, records, attached);
     }
 

@@ -15,6 +15,7 @@ import io.vertx.core.Vertx;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.BiFunction;
+import java.util.function.Function;
 import java.util.function.Supplier;
 
 /**
@@ -28,6 +29,7 @@ final class RedisRecords implements RecordStore {
     private final RecordStore local;
     private final LiveLog liveLog;
     private final Supplier<StreamDirectory> streams;
+    private final Function<StreamId, Future<Boolean>> isLeavingTier;
     private final BiFunction<StreamRecord, Future<Void>, Future<Void>> afterRemoval;
 
     /** The texts of the tombstones that this owner has given to Redis, until the tier has nothing of their streams. */
@@ -38,7 +40,9 @@ final class RedisRecords implements RecordStore {
             Storage.Ground ground,
             RecordStore local,
             Supplier<StreamDirectory> streams,
-            BiFunction<StreamRecord, Future<Void>, Future<Void>> afterRemoval) {
+            BiFunction<StreamRecord, Future<Void>, Future<Void>> afterRemoval,
+            Function<StreamId, Future<Boolean>> isLeavingTier) {
+        this.isLeavingTier = isLeavingTier;
         vertx = ground.vertx();
         liveLog = ground.liveLog();
         this.local = local;
@@ -48,7 +52,23 @@ final class RedisRecords implements RecordStore {
 
     @Override
     public Future<Void> create(CatalogEntry stream) {
-        return stream.record().followsAHead() ? written(() -> createMember(stream), false) : local.create(stream);
+        return stream.record().followsAHead()
+                ? written(() -> checkRemoved(stream.record()).compose(free -> createMember(stream)), false)
+                : local.create(stream);
+    }
+
+    /** A head that has lost its deletion with Redis makes its members anew. The rest of their removal would hit the new ones. */
+    private Future<Void> checkRemoved(StreamRecord member) {
+        if (member.madeAnewMs() == 0) {
+            return Future.succeededFuture();
+        }
+        StreamId id = member.id();
+        return isLeavingTier
+                .apply(id)
+                .compose(leaves -> leaves || tombstones.containsKey(id)
+                        ? Future.failedFuture(Problem.unavailable(
+                                Problem.Stored.NO, "a member of stream '" + id.name() + "' is still being deleted"))
+                        : liveLog.dropTombstone(id));
     }
 
     /** Nothing takes the creation of a member back in Redis, so one without an answer must be repeated. Fails with Redis's own failure for that. */

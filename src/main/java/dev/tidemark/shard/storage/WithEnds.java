@@ -41,7 +41,12 @@ public final class WithEnds extends WithTier {
     /** @param epoch number of this owner */
     public WithEnds(Ground ground, long epoch) {
         super(ground);
-        records = new RedisRecords(ground, super.records(), this::streams, this::removeFromTier);
+        records = new RedisRecords(
+                ground,
+                super.records(),
+                this::streams,
+                this::removeFromTier,
+                stream -> Future.succeededFuture(tier.isPurging(stream)));
         ends = new EndNotes(ground.liveLog().ends(), epoch, new ForEnds(), CallerContext.of(ground.vertx()));
         holds = new JournalHolds(ground.liveLog());
         TierRules ofTier = super.rules();

@@ -59,7 +59,9 @@ public final class ShardRecords {
                 known.values().stream()
                         .filter(record -> !isRestored.test(record.id()))
                         .toList(),
-                record -> record.deleted() || !Tombstones.has(store, record.id()) ? record : tombstone(record),
+                record -> record.deleted() || !Tombstones.has(store, record.id(), record.madeAnewMs())
+                        ? record
+                        : tombstone(record),
                 rest::add);
         return rest;
     }

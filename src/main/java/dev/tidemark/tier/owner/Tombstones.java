@@ -49,8 +49,11 @@ public final class Tombstones {
         return ROOT + StreamObjects.of(stream).folder().substring(StreamObjects.ROOT.length());
     }
 
-    static boolean has(ObjectStore store, StreamId stream) throws IOException {
-        return !store.list(folderOf(stream)).isEmpty();
+    /** @param sinceMs earlier deletions don't count */
+    static boolean has(ObjectStore store, StreamId stream, long sinceMs) throws IOException {
+        return store.list(folderOf(stream)).stream()
+                .map(object -> TIMED.matcher(object.name()))
+                .anyMatch(timed -> !timed.matches() || Long.parseLong(timed.group(1)) >= sinceMs);
     }
 
     void add(StreamId stream) throws IOException {

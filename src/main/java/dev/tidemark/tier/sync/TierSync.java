@@ -414,6 +414,10 @@ public final class TierSync {
                 });
     }
 
+    public boolean isPurging(StreamId stream) {
+        return deleted.containsKey(stream);
+    }
+
     /** Has the rest of a deleted stream removed with one of the next beats. */
     public void purgeLater(StreamId stream, int stripes) {
         deleted.put(stream, stripes);
