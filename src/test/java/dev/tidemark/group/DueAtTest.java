@@ -87,6 +87,14 @@ class DueAtTest extends OneGroup {
     }
 
     @Test
+    void eventsThatTheFilterLeavesOutAreNeverDue() {
+        jobs(0, FAR_MS);
+        create("due_at", "@.at", "filter", "@.at > 0");
+        elapse(3_000_000);
+        assertEquals(1, show().behindMs());
+    }
+
+    @Test
     void allSpellingsMeanOneMoment() {
         jobs(
                 FAR_MS,

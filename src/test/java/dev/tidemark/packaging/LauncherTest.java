@@ -1,6 +1,7 @@
 package dev.tidemark.packaging;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import java.io.IOException;
@@ -50,6 +51,13 @@ class LauncherTest {
     void theMarkingThresholdHasTheNameThatTheJvmKnows() throws Exception {
         assertTrue(flags(26, Map.of(), "serve").contains("-XX:InitiatingHeapOccupancyPercent=60"));
         assertTrue(flags(27, Map.of(), "serve").contains("-XX:G1IHOP=60"));
+    }
+
+    @Test
+    void aUsersShareOfPausesReplacesOurs() throws Exception {
+        assertTrue(flags(17, Map.of(), "serve").contains("-XX:GCTimeRatio=6"));
+        assertFalse(flags(17, Map.of("JDK_JAVA_OPTIONS", "-XX:GCTimeRatio=20"), "serve")
+                .contains("GCTimeRatio=6"));
     }
 
     /** A PATH that begins with these scripts, by name. */

@@ -4,7 +4,9 @@ import dev.tidemark.event.Finish;
 import dev.tidemark.event.ReservedType;
 import dev.tidemark.event.chunk.Chunk;
 import dev.tidemark.event.chunk.Slice;
+import dev.tidemark.event.filter.Filter;
 import dev.tidemark.event.filter.KeyPath;
+import dev.tidemark.event.filter.Sieve;
 import dev.tidemark.event.id.Position;
 import dev.tidemark.group.Source;
 import dev.tidemark.read.Reads;
@@ -77,6 +79,7 @@ record Ages(Ledger ledger, Group group) {
     private final class Look {
         private final Reads.Scan scan;
         private final KeyPath path;
+        private final @Nullable Sieve sieve;
         private long reachedMs;
         private long dueMs = Long.MAX_VALUE;
         private int eventsLeft = LOOK_EVENTS;
@@ -85,6 +88,8 @@ record Ages(Ledger ledger, Group group) {
         Look(Reads.Scan scan, KeyPath path, long fromMs) {
             this.scan = scan;
             this.path = path;
+            String filter = group.settings.filter();
+            sieve = filter == null ? null : new Sieve(Filter.parse(filter));
             reachedMs = fromMs;
         }
 
@@ -107,7 +112,11 @@ record Ages(Ledger ledger, Group group) {
             Chunk chunk = events.chunk();
             for (int i = events.from(); i < events.to() && dueMs > reachedMs; i++) {
                 reachedMs = chunk.position(i).ms();
-                if (!Finish.is(chunk.type(i)) && !ReservedType.isErased(chunk.type(i))) {
+                if (!Finish.is(chunk.type(i))
+                        && !ReservedType.isErased(chunk.type(i))
+                        && (sieve == null
+                                || sieve.passes(
+                                        chunk.type(i), chunk.slab(), chunk.payloadStart(i), chunk.payloadLength(i)))) {
                     dueMs = Math.min(dueMs, Math.max(reachedMs, DueTime.of(DueTime.written(path, chunk, i))));
                 }
             }
