@@ -90,7 +90,7 @@ groups:
           severity: warning
         annotations:
           summary: "Group {{ $labels.group }} of {{ $labels.stream }} is {{ $value | humanizeDuration }} behind"
-          description: "Its consumers are away or too slow, waiting jobs fill a limit, or it works through history. `tidemark groups show` names the consumers and the limit."
+          description: "Its consumers have stopped or are too slow, waiting jobs fill a limit, or it works through history. `tidemark groups show` names the consumers and the limit."
           runbook: "docs/alerts.md#tidemarkgroupbehind"
 
       - alert: TidemarkGroupStuck
