@@ -85,10 +85,11 @@ class LinksTest {
     private static List<String> anchors(Page page) {
         return HEADING.matcher(page.prose())
                 .results()
-                .map(found -> found.group(1)
-                        .toLowerCase(Locale.ROOT)
-                        .replaceAll("[^\\w -]", "")
-                        .replace(' ', '-'))
+                .map(found -> anchor(found.group(1)))
                 .toList();
+    }
+
+    static String anchor(String heading) {
+        return heading.toLowerCase(Locale.ROOT).replaceAll("[^\\w -]", "").replace(' ', '-');
     }
 }

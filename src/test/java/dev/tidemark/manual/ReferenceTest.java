@@ -251,19 +251,31 @@ class ReferenceTest {
     }
 
     @Test
-    void theReadmesFiguresAreMediansOfOneRun() {
-        String run = Page.of("loadtest/RESULTS.md").text().split("<!-- end of comparison -->", 2)[0];
-        List<String> figures = Page.of("README.md").table("measure").stream()
-                .flatMap(row -> Pattern.compile(" (\\d[\\d,.]*\\d)")
-                        .matcher(" " + row.get(1) + " " + row.get(2))
-                        .results())
-                .map(found -> found.group(1))
+    void theReadmesFiguresAreInTheSectionThatIsLinkedBeforeThem() {
+        String speed = Page.of("README.md").text().split("\n## Speed\n", 2)[1].split("\n## ", 2)[0];
+        String[] sections = Page.of("loadtest/RESULTS.md").text().split("\n## ", -1);
+        List<String> cited = List.of(speed.split("\\[[^]]*]\\(loadtest/RESULTS.md#", -1));
+        List<String> stale = new ArrayList<>(figures(cited.get(0)));
+        for (String text : cited.subList(1, cited.size())) {
+            String[] anchorAndRest = text.split("\\)", 2);
+            List<String> measured = Stream.of(sections)
+                    .filter(section ->
+                            LinksTest.anchor(section.split("\n", 2)[0]).equals(anchorAndRest[0]))
+                    .flatMap(section -> figures(sections[0] + section).stream())
+                    .toList();
+            figures(anchorAndRest[1]).stream()
+                    .filter(figure -> !measured.contains(figure))
+                    .forEach(figure -> stale.add(anchorAndRest[0] + ": " + figure));
+        }
+        assertTrue(figures(speed).size() > 4, speed);
+        assertEquals(List.of(), stale);
+    }
+
+    private static List<String> figures(String text) {
+        return Pattern.compile("\\d+([,.]\\d+)*")
+                .matcher(text)
+                .results()
+                .map(found -> found.group())
                 .toList();
-        assertTrue(figures.size() > 4, figures::toString);
-        assertEquals(
-                List.of(),
-                figures.stream()
-                        .filter(figure -> !run.contains("| " + figure + " ("))
-                        .toList());
     }
 }

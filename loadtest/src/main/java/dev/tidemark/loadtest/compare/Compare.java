@@ -10,9 +10,11 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.function.Predicate;
+import java.util.jar.JarFile;
 
 /** The comparison: the systems take turns at each job, in rounds. See README.md. */
 public final class Compare {
@@ -141,6 +143,25 @@ public final class Compare {
     private void write(String name, String part) throws IOException {
         new ResultsFile(options.results()).write(name, part);
         System.out.println("written: " + options.results());
+        Optional<Section> section = Section.of(name);
+        if (section.isPresent() && options.results().equals(ResultsFile.REPORTS)) {
+            publish(name, section.get(), new Report(part));
+        }
+    }
+
+    private void publish(String name, Section section, Report report) throws IOException {
+        List<String> lacking = section.lacking(report);
+        if (!lacking.isEmpty()) {
+            System.err.println("not written: " + ResultsFile.PAGE + ", because this run didn't measure " + lacking);
+            return;
+        }
+        String machine = Machine.description(options.data());
+        try (JarFile jar = new JarFile(options.jar().toFile())) {
+            String release = Objects.requireNonNullElse(
+                    jar.getManifest().getMainAttributes().getValue("Implementation-Version"), "of an unknown release");
+            new ResultsFile(ResultsFile.PAGE).change(page -> section.into(page, name, report, release, machine));
+        }
+        System.out.println("written: " + ResultsFile.PAGE);
     }
 
     private void compare() throws IOException, InterruptedException {

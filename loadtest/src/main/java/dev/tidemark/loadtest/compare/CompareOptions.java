@@ -33,7 +33,7 @@ import java.util.stream.IntStream;
  * @param oldJvm arguments for the JVM of the older build
  * @param serverArguments more arguments for Tidemark itself
  * @param build directory in which Kafka's class path and the Durable Streams server lie
- * @param results where the results are written, if all of it was measured or {@code --write} was given
+ * @param results where the full reports are written, if all of it was measured or {@code --write} was given
  * @param part what is run: {@code comparison}, or another of {@link ResultsFile#PARTS}
  * @param streams how many streams lie on disk when starts are measured
  * @param streamCounts numbers of streams that appends go to; at most 100,000
@@ -114,7 +114,7 @@ record CompareOptions(
         defaults.put("old-jvm", "-XX:InitialRAMPercentage=6");
         defaults.put("server", "");
         defaults.put("build", "loadtest/target");
-        defaults.put("results", "loadtest/RESULTS.md");
+        defaults.put("results", ResultsFile.REPORTS.toString());
         defaults.put("streams", "1000");
         defaults.put("stream-counts", "1,100,1000,10000");
         defaults.put("rows", "java,js,python");
@@ -151,8 +151,9 @@ record CompareOptions(
               --old-jvm "ARGUMENTS"  those that the bin/tidemark of the older build gives; default -XX:InitialRAMPercentage=6
               --server "ARGUMENTS"   for Tidemark itself, such as --config FILE
               --build DIR            what loadtest/compare has put together for Kafka and Durable Streams; default loadtest/target
-              --results FILE         default loadtest/RESULTS.md; written when all jobs and peers were measured
-              --write                write it of a part too
+              --write                write the report to loadtest/target/reports.md, and its section, if any, to loadtest/RESULTS.md;
+                                     a comparison of all jobs and peers does so by itself
+              --results FILE         write the report to this file instead, and no section
 
             Other runs, each of which writes its own part with --write:
               --streams              without a number: many busy streams. Tidemark's turns take --jit 20 and --sustained 30 seconds; --rounds is 1

@@ -4,6 +4,7 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.function.UnaryOperator;
 
 /**
  * The file of results, in Markdown. Each kind of run writes a part of it and leaves the others as they are: a part stands between
@@ -11,7 +12,11 @@ import java.util.List;
  */
 record ResultsFile(Path file) {
     static final String COMPARISON = "comparison";
-    /** Parts in the order in which they stand. */
+    /** The published page, of {@link Section}s. */
+    static final Path PAGE = Path.of("loadtest/RESULTS.md");
+    /** The full reports that the page's figures come from. */
+    static final Path REPORTS = Path.of("loadtest/target/reports.md");
+    /** Parts in the order in which new ones are put in. */
     static final List<String> PARTS = List.of(
             COMPARISON,
             "streams",
@@ -39,13 +44,18 @@ record ResultsFile(Path file) {
     private static final String HEAD = """
             # Results
 
-            `loadtest/compare` writes this page. Servers and load share one machine. [README.md](README.md) has the methods, and explains what limits speed.
+            `loadtest/compare` writes this page. Servers and load share one machine.
             """;
 
     /** Writes a part, without its comments. */
     void write(String part, String text) throws IOException {
+        change(before -> with(before, part, text));
+    }
+
+    void change(UnaryOperator<String> change) throws IOException {
         String before = Files.isRegularFile(file) ? Files.readString(file) : HEAD;
-        Path unused = Files.writeString(file, with(before, part, text));
+        Path directory = Files.createDirectories(file.toAbsolutePath().getParent());
+        Path unused = Files.writeString(directory.resolve(file.getFileName()), change.apply(before));
     }
 
     /** The file's text with a part put in, or in the place of the one that was there. */

@@ -15,7 +15,7 @@ final class StreamCell {
     static final String MARKS =
             "A marked rate doesn't count: with † the fold lag grew, and with ‡ the turn was too short for three folds.";
 
-    private static final String FAILED = "failed";
+    static final String FAILED = "failed";
 
     private final String title;
     private final boolean judged;
