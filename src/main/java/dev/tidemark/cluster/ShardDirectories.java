@@ -63,8 +63,9 @@ final class ShardDirectories {
         if (!full && clock.monotonicNs() - sweepAtNs < 0) {
             return;
         }
-        // The second look that finds a directory removes it.
-        sweepAtNs = clock.monotonicNs() + settings.options(0, 1).eraseWithinMs() / 2 * 1_000_000;
+        // The second look that finds a directory removes it. That takes half of the time, because an erasure may have
+        // waited for its sweep before.
+        sweepAtNs = clock.monotonicNs() + settings.options(0, 1).eraseWithinMs() / 4 * 1_000_000;
         Set<Path> old = Set.copyOf(leftOver);
         leftOver.clear();
         for (int number = 0; number < count; number++) {

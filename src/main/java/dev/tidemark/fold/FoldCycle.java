@@ -196,7 +196,7 @@ class FoldCycle {
             told.add(keepers.lost(
                     fold.stream,
                     s,
-                    fold.hasLost(s) ? new StartLoss(fold.startWatermark, through, 0, through) : null,
+                    fold.loss(s),
                     new Gap(end, through, Gap.Reason.LOST),
                     fold.accounted.get(s).through()));
         }

@@ -8,6 +8,7 @@ import dev.tidemark.event.id.OrdinalSet;
 import dev.tidemark.event.id.Position;
 import dev.tidemark.stream.KnownLoss;
 import dev.tidemark.stream.StartLoss;
+import dev.tidemark.stream.StripeSnapshot;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
@@ -218,6 +219,14 @@ final class SliceCheck {
                     Position above = id.previous();
                     if (start != null && start.through().isAfter(below) && ordinals.last() <= start.lastOrdinal()) {
                         above = Position.min(above, start.through());
+                    }
+                    StripeSnapshot memory = fold.stream.snapshot(stripe);
+                    if (lost
+                            && start == null
+                            && memory.floorOrdinal() == ordinals.last()
+                            && memory.floor().isAfter(below)) {
+                        // Readers of the live log have been told this end.
+                        above = Position.min(above, memory.floor());
                     }
                     return missing(stripe, ordinals, lost, below, above);
                 }

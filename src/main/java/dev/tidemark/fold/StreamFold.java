@@ -8,13 +8,14 @@ import dev.tidemark.event.id.OrdinalSet;
 import dev.tidemark.event.id.Position;
 import dev.tidemark.stream.FoldStatus;
 import dev.tidemark.stream.LiveStream;
+import dev.tidemark.stream.StartLoss;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
 import java.util.ArrayList;
 import java.util.Collections;
-import java.util.HashSet;
+import java.util.HashMap;
 import java.util.List;
-import java.util.Set;
+import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
@@ -37,8 +38,8 @@ final class StreamFold {
     Position archivedThrough = Position.ZERO;
     /** W before files of the archive were lost, while what they held is searched for; else {@link Position#ZERO}. */
     Position refoldThrough = Position.ZERO;
-    /** Stripes that have lost events, as that search found. */
-    private final Set<Integer> lacking = new HashSet<>();
+    /** For each stripe, the end of the losses that this search has found. */
+    private final Map<Integer, Position> lacking = new HashMap<>();
 
     /** True while a cycle is under way. */
     boolean running;
@@ -159,16 +160,18 @@ final class StreamFold {
         for (int s = 0; s < lost.size(); s++) {
             accounted.get(s).addAll(lost.get(s));
             if (!lost.get(s).isEmpty()) {
-                lacking.add(s);
+                lacking.put(s, refoldThrough);
             }
         }
         archivedOrdinal = countArchived();
         refoldThrough = Position.ZERO;
     }
 
-    /** True if the last search found that events of the stripe are lost. */
-    boolean hasLost(int stripe) {
-        return lacking.contains(stripe);
+    /** The loss that the last search has found in a stripe; null if there is none. */
+    @Nullable
+    StartLoss loss(int stripe) {
+        Position through = lacking.get(stripe);
+        return through == null ? null : new StartLoss(startWatermark, through, 0, through);
     }
 
     /** Takes the ordinals that the archive accounts for, by stripe. */
@@ -193,7 +196,9 @@ final class StreamFold {
     /** Notes a slice that is forced and published. */
     void folded(List<Slice> slices, SliceCheck check) {
         if (isRefolding()) {
-            check.missing().stream().filter(SliceCheck.Missing::lost).forEach(lost -> lacking.add(lost.stripe()));
+            check.missing().stream()
+                    .filter(SliceCheck.Missing::lost)
+                    .forEach(lost -> lacking.merge(lost.stripe(), lost.through(), Position::max));
         }
         accountedFor(check.accounted());
         archivedThrough = check.last();

@@ -365,6 +365,11 @@ public final class KeeperStream implements LiveStream {
         return allStripes(stripe -> stripe.snapshot.isOpen()) ? Future.succeededFuture() : opener.apply(this);
     }
 
+    /** True if an open stripe has lost its connection, and hasn't been fenced since. */
+    public boolean isCutOff() {
+        return !allStripes(stripe -> stripe.isReachable || !stripe.snapshot.isOpen());
+    }
+
     @Override
     public boolean liveLogReachable() {
         return allStripes(stripe -> stripe.isReachable);

@@ -7,9 +7,9 @@ import io.vertx.core.Future;
  * here, and its work in {@link Shard}. On the shard's context.
  */
 public final class HandOver {
-    private static final long QUIET_LOOK_MS = 10;
+    static final long QUIET_LOOK_MS = 10;
     /** Longest wait for Redis to confirm a hand-over. Clients wait meanwhile. */
-    private static final long CONFIRM_MS = 1_000;
+    static final long CONFIRM_MS = 1_000;
     /** Longest time for which a leaving shard uploads events that Redis has lost. */
     private static final long RESCUE_MS = 3_000;
 
@@ -21,7 +21,7 @@ public final class HandOver {
         /** True if there are events that only this shard may have. */
         boolean hasUrgent();
 
-        /** True if a stream ends with a loss that its record lacks. */
+        /** True if a stream may end with a loss that its record lacks. */
         boolean hasUnstoredLoss();
 
         /** Makes the events in acceptance windows final, so that they can be folded. */

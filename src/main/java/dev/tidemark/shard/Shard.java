@@ -103,6 +103,9 @@ public final class Shard {
     private final DiskWatch disk;
     private final BackgroundWork work;
     private final Storage storage;
+    /** True if Redis may have lost something without showing that to the next owner. */
+    private volatile boolean mayHideLoss;
+
     private final AdoptedSources sources;
     private final Catalog catalog;
     private final StreamDirectory streams;
@@ -373,9 +376,20 @@ public final class Shard {
         return sources.stop().transform(stopped -> storage.foldRest(timeoutMs));
     }
 
-    /** Comes before a hand-over in order; see {@link Storage#beforeHandOver}. */
+    /** Comes before a hand-over in order; see {@link Storage#beforeHandOver}. If Redis has lost data, only the fence of each stripe tells the next owner. */
     public Future<Void> beforeHandOver() {
-        return storage.beforeHandOver();
+        return Future.join(storage.beforeHandOver(), resumed(HandOver.CONFIRM_MS))
+                .onFailure(failure -> mayHideLoss = true)
+                .mapEmpty();
+    }
+
+    private Future<Void> resumed(long withinMs) {
+        if (streams.view().stream().noneMatch(KeeperStream::isCutOff)) {
+            return Future.succeededFuture();
+        }
+        return withinMs <= 0
+                ? Future.failedFuture("a stream is cut off from Redis")
+                : vertx.timer(HandOver.QUIET_LOOK_MS).compose(later -> resumed(withinMs - HandOver.QUIET_LOOK_MS));
     }
 
     /** The steps for a stop after which another owner goes on. */
@@ -546,7 +560,7 @@ public final class Shard {
 
         @Override
         public boolean hasUnstoredLoss() {
-            return streams.view().stream().anyMatch(LiveStream::hasUnstoredLoss);
+            return mayHideLoss || streams.view().stream().anyMatch(LiveStream::hasUnstoredLoss);
         }
 
         @Override

@@ -1,5 +1,6 @@
 package dev.tidemark.simulation;
 
+import dev.tidemark.event.id.EventId;
 import dev.tidemark.event.id.Gap;
 import dev.tidemark.event.id.StreamId;
 import dev.tidemark.simulation.machine.World;
@@ -28,7 +29,9 @@ final class GapEnds {
     /** The ranges of rising gaps. Parts that touch each other count as one, because pages cut them. */
     static List<Gap> ranges(List<Gap> gaps) {
         List<Gap> ranges = new ArrayList<>();
-        for (Gap gap : gaps.stream().sorted(Comparator.comparing(Gap::member)).toList()) {
+        for (Gap gap : gaps.stream()
+                .sorted(Comparator.comparing(Gap::member).thenComparing(Gap::from))
+                .toList()) {
             Gap range = new Gap(gap.from(), gap.to(), gap.reason()).of(gap.member());
             boolean touches = !ranges.isEmpty()
                     && gap.member() == ranges.get(ranges.size() - 1).member()
@@ -36,6 +39,11 @@ final class GapEnds {
             ranges.add(touches ? ranges.remove(ranges.size() - 1).and(range).of(gap.member()) : range);
         }
         return ranges;
+    }
+
+    /** Users see a position between two ids as the lower one. */
+    private static Gap asShown(Gap gap) {
+        return new Gap(gap.from(), EventId.lastBelow(gap.to().next()), gap.reason()).of(gap.member());
     }
 
     /** Joins the parts of each known gap. The archive cuts a gap at events that have survived within it. */
@@ -63,7 +71,7 @@ final class GapEnds {
         if (lossesBefore != losses.getAsLong()) {
             return;
         }
-        List<Gap> now = ranges(gaps);
+        List<Gap> now = ranges(gaps).stream().map(GapEnds::asShown).toList();
         if (lossesThen == lossesBefore && !known.isEmpty()) {
             world.check(known.equals(rejoined(now)), "the gaps of %s have moved from %s to %s", stream, known, now);
             world.count("gaps that were read again");

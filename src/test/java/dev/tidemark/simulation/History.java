@@ -87,6 +87,8 @@ final class History {
     boolean isGone;
     /** True if a deletion had no response, or the record may be lost. */
     boolean mayBeGone;
+    /** Number of changes without a response. Each creates the stream anew if a deletion overtakes it. */
+    int openChanges;
     /** True once a client has asked for the deletion. */
     boolean isDeletionSent;
     /** True if the deletion may be lost. */

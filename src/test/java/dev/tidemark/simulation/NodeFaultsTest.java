@@ -7,7 +7,9 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNotNull;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import dev.tidemark.archive.data.Disk;
 import dev.tidemark.backend.Backend;
+import dev.tidemark.cluster.LocalShards;
 import dev.tidemark.event.id.Gap;
 import dev.tidemark.event.id.Position;
 import dev.tidemark.event.id.Problem;
@@ -15,8 +17,11 @@ import dev.tidemark.group.GroupId;
 import dev.tidemark.group.Groups;
 import dev.tidemark.group.Start;
 import dev.tidemark.read.View;
+import dev.tidemark.server.config.ConfigurationKey;
 import dev.tidemark.tier.FormatMark;
 import io.vertx.core.Future;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
@@ -50,6 +55,26 @@ class NodeFaultsTest {
             scene.settle();
             scene.appendToEach(stream, 1);
             scene.checkWhole(stream);
+        });
+    }
+
+    @Test
+    void anOustedOwnerRemovesItsFilesInHalfOfTheTimeForErasing() throws Exception {
+        NodeScene.play("erase_within=2m", scene -> {
+            Owner old = scene.owner(PLAIN, 0);
+            Path files = Disk.entries(old.configuration
+                            .get(ConfigurationKey.DATA)
+                            .resolve(LocalShards.folder(scene.site().shardOf(PLAIN.stream, 0))))
+                    .get(0);
+            scene.site().add();
+            old.machine.cutsFromTable++;
+            scene.site().trouble(0);
+            scene.world().time.run(10_000);
+            old.machine.cutsFromTable--;
+            scene.world().time.run(5_000);
+            assertTrue(Files.exists(files));
+            scene.world().time.run(60_000);
+            assertFalse(Files.exists(files));
         });
     }
 

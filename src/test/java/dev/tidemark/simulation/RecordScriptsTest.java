@@ -49,6 +49,23 @@ class RecordScriptsTest {
     }
 
     @Test
+    void anInterimOwnerTellsAnEmptyRedisOfItsPredecessorsDeletion() throws Exception {
+        play(CLUSTER, YOUNG, s -> {
+            s.archive("deleted", "x");
+            s.run(6_000);
+            s.world.failingRequestsPercent = 100;
+            s.beginToDelete("deleted");
+            s.runUntil("it is gone", () -> !s.has("deleted"));
+            s.killAndStartInterim();
+            s.emptyRedis();
+            s.run(10_000);
+            s.world.failingRequestsPercent = 0;
+            s.runUntil("the next owner serves", () -> s.site.isServed() && !s.site.isInterim());
+            assertFalse(s.has("deleted"));
+        });
+    }
+
+    @Test
     void anInterimOwnerHasTheIdleStreamsAndNoDeletedOne() throws Exception {
         play(CLUSTER, YOUNG, s -> {
             s.run(6_000);

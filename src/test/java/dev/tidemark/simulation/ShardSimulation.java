@@ -133,9 +133,11 @@ final class ShardSimulation {
     private void pause(long ms) throws IOException {
         site.run(ms);
         for (int tries = 0; !model.withoutFolders().isEmpty(); tries++) {
-            StreamName name = model.withoutFolders().get(0).name();
+            StreamId absent = model.withoutFolders().get(0);
+            StreamName name = absent.name();
             world.check(tries < 100, "%s can't be given up", name);
             world.note("an older Redis names a deleted stream");
+            model.all().stream().filter(stream -> stream.id.equals(absent)).forEach(stream -> stream.mayBeGone = true);
             site.trouble(0);
             var unused = site.call(
                     "give up " + name,
@@ -286,7 +288,10 @@ final class ShardSimulation {
 
     /** An interim owner needs no tier for groups and appends. */
     private void checkInterim() {
-        if (site.isInterim() && faults.isRedisWell() && !model.hasLostData()) {
+        if (site.isInterim()
+                && faults.isRedisWell()
+                && site.processes.stream().allMatch(node -> node.machine.cutsFromTable == 0)
+                && !model.hasLostData()) {
             streams().stream()
                     .filter(stream -> stream.kind.members() == 1
                             && site.shard(site.shardOf(stream.kind.stream, 0))

@@ -26,6 +26,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.function.Consumer;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -238,6 +239,67 @@ class SpoiledCopiesTest {
             server.stop();
             server.startFromTier();
             server.assertWhole("s", "the-damaged");
+        });
+    }
+
+    private static List<String> fillFolder(ShardScene server) {
+        List<String> events = Stream.generate(
+                        () -> server.world.random.longs(25).boxed().toList().toString())
+                .limit(4)
+                .toList();
+        events.forEach(event -> server.append("s", event));
+        server.fold("s");
+        return events;
+    }
+
+    @Test
+    void eventsThatTheDiskHasLostComeBackWithAStartFromTheTier() throws Exception {
+        run(true, "1KiB", server -> {
+            server.create("s", Map.of("live_max_age", "2s"));
+            List<String> events = fillFolder(server);
+            server.run(800_000);
+            server.stop();
+            Files.delete(server.directory().resolve(rollFiles(server, "s").get(0)));
+            server.start();
+            assertEquals(1, server.read("s").gaps().size());
+            compact(server);
+            settleAndStop(server);
+            server.startFromTier();
+            assertEquals(events, server.read("s").events());
+        });
+    }
+
+    @Test
+    void aFolderWhoseBeginningStaysInTheTierIsNotDamaged() throws Exception {
+        run(true, "1KiB", server -> {
+            List<String> events = Stream.generate(
+                            () -> server.world.random.longs(25).boxed().toList().toString())
+                    .limit(3)
+                    .toList();
+            server.archive("s", events.get(0), events.get(1));
+            server.run(DAY_MS - server.world.time.wallMs() % DAY_MS);
+            server.append("s", "lost");
+            server.site.kill(true);
+            server.emptyRedis();
+            server.start();
+            server.world.refusedWrites = "put s/s/.*seg";
+            server.archive("s", events.get(2));
+            server.run(400_000);
+            server.world.refusedWrites = "put s/!.*";
+            server.run(400_000);
+            server.kill();
+            server.world.refusedWrites = "";
+            assertEquals(2, rollFiles(server, "s").size());
+            server.startFromTier();
+            assertEquals(events, server.read("s").events());
+            server.run(SETTLED_MS);
+            server.stop();
+            assertEquals(
+                    List.of(),
+                    new DiskImage(server.directory())
+                            .names().stream()
+                                    .filter(name -> name.endsWith(".damaged"))
+                                    .toList());
         });
     }
 

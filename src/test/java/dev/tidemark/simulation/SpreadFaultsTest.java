@@ -8,6 +8,10 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import dev.tidemark.event.id.Gap;
 import dev.tidemark.event.id.Position;
 import dev.tidemark.event.id.StripeId;
+import dev.tidemark.group.GroupId;
+import dev.tidemark.group.Groups;
+import dev.tidemark.group.Start;
+import dev.tidemark.group.Take;
 import dev.tidemark.keeper.Siblings;
 import dev.tidemark.livelog.FakeLiveLog;
 import dev.tidemark.read.ReadPage;
@@ -27,6 +31,29 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /** A spread stream keeps its order and its members while their nodes fail. */
 class SpreadFaultsTest {
+
+    @Test
+    void aGroupIsToldTheLossAtTheEndOfEachMember() throws Exception {
+        NodeScene.play(scene -> {
+            History stream = scene.create(StreamKind.SPREAD);
+            scene.site().killAll();
+            scene.shards().emptyRedis();
+            scene.site().start();
+            scene.site().run(20_000);
+            GroupId group = new GroupId(stream.kind.stream, "g");
+            scene.shards().call(backend -> backend.groups().put(group, Start.EARLIEST, Map.of(), Groups.Existing.KEEP));
+            List<Gap> told = new ArrayList<>();
+            for (int ticket = 1; ticket <= 3; ticket++) {
+                Take take = new Take("w", 9, 1 << 20, 0, List.of(), Take.Mode.PLAIN, ticket);
+                told.addAll(scene.shards()
+                        .call(backend -> backend.groups().take(group, take))
+                        .gaps());
+                scene.appendToEach(stream, 1);
+            }
+            assertEquals(3, told.size(), told::toString);
+            assertEquals(scene.shards().gaps(stream.kind), GapEnds.ranges(told));
+        });
+    }
 
     @Test
     void eventsSortInTheOrderOfTheirAppendsAfterAKill() throws Exception {

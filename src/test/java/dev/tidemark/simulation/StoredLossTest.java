@@ -8,7 +8,11 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.tidemark.event.id.Gap;
+import dev.tidemark.event.id.Position;
 import dev.tidemark.event.id.StripeId;
+import dev.tidemark.livelog.FakeLiveLog;
+import dev.tidemark.livelog.LiveLogException;
+import dev.tidemark.simulation.machine.World;
 import io.vertx.core.Future;
 import java.util.List;
 import java.util.Map;
@@ -19,6 +23,67 @@ import org.junit.jupiter.params.provider.CsvSource;
 
 /** A gap keeps both ends, whatever owners follow. */
 class StoredLossTest {
+
+    @Test
+    void anInterimOwnerThatLeavesBeforeItsFencesHidesNoLoss() throws Exception {
+        ShardScene.play(Plan.Kind.CLUSTER, ShardScene.FOLDERS, s -> {
+            s.create("s", Map.of());
+            s.run(6_000);
+            s.killAndStartInterim();
+            Position lost = s.append("s", "lost");
+            s.run(10_000);
+            s.emptyRedis();
+            s.world.redis.refuse(LiveLogException.Kind.NOT_NOW, FakeLiveLog.Command.FENCE);
+            s.world.failingRequestsPercent = 0;
+            s.runUntil("the next owner serves", () -> s.site.isServed() && !s.site.isInterim());
+            s.world.redis.accept();
+            s.run(2_000);
+            s.assertLacks("s", lost);
+        });
+    }
+
+    @Test
+    void eventsThatAreFoldedAgainStayOutsideTheGap() throws Exception {
+        ShardScene.play(Plan.Kind.SERVER, "archive.young_bytes=2KiB", s -> {
+            s.create("s", Map.of("live_max_events", 1));
+            s.archive("s", "first");
+            s.append("s", "the-damaged");
+            s.archive("s", "last");
+            s.run(20_000);
+            s.kill();
+            assertTrue(s.site.owner.machine.damageQueue("the-damaged", 0));
+            s.start();
+            ScriptedClient.Read before = s.read("s");
+            assertEquals(List.of("first", "last"), before.events());
+            s.run(60_000);
+            assertEquals(
+                    GapEnds.ranges(before.gaps()), GapEnds.ranges(s.read("s").gaps()));
+        });
+    }
+
+    @Test
+    void aLossThatMemoryCannotReplaceKeepsItsEndAfterTheNextEvent() throws Exception {
+        ShardScene.play(Plan.Kind.SERVER, "memory.max=1MiB " + ShardScene.FOLDERS, s -> {
+            s.archive("s", "first");
+            s.archive("other", "first");
+            s.world.freeBytes = 40 << 20;
+            s.run(5_000);
+            Position lost = s.append("s", "lost");
+            s.run(2_000);
+            var unused = s.flood("other", 30_000);
+            s.runUntil(
+                    "the event has left memory",
+                    () -> !s.kept("s").snapshot().floor().isBefore(lost));
+            s.emptyRedis();
+            s.run(2_000);
+            s.world.freeBytes = World.ROOMY_BYTES;
+            s.run(20_000);
+            s.assertLacks("s", lost, "first");
+            List<Gap> told = GapEnds.ranges(s.read("s").gaps());
+            s.archive("s", "next");
+            assertEquals(told, GapEnds.ranges(s.read("s").gaps()));
+        });
+    }
 
     private static Map<StreamKind, List<Gap>> gaps(ShardScene scene) {
         Map<StreamKind, List<Gap>> gaps = new TreeMap<>();

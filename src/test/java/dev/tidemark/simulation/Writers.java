@@ -104,6 +104,7 @@ final class Writers {
         long value = Math.max(2, stream.setting) + 1;
         Map<String, Object> settings = new TreeMap<>(stream.kind.settings);
         settings.put("live_max_events", value * stream.kind.members());
+        stream.openChanges++;
         if (stream.kind == StreamKind.EXPIRING || stream.mayBeGone) {
             model.creating(stream.kind);
         }
@@ -113,6 +114,7 @@ final class Writers {
                         backend -> backend.ingest().put(stream.kind.stream, settings))
                 .onSuccess(put -> {
                     world.trace("< changed " + put.stream().id());
+                    stream.openChanges--;
                     if (put.stream().id().equals(stream.id)) {
                         stream.setting = value;
                         stream.changedMs = world.time.elapsedMs();
@@ -121,6 +123,9 @@ final class Writers {
     }
 
     Future<?> delete(History stream) {
+        if (stream.openChanges > 0) {
+            model.creating(stream.kind);
+        }
         stream.isDeletionSent = true;
         stream.mayBeGone = true;
         return site.send(

@@ -22,7 +22,11 @@ record MoveRepair(SharedQueue queue, Row row, ArchiveAppender folder) {
     void run() {
         Summary summary = row.summary();
         Position end = folder.prove();
-        Position from = summary.start().last;
+        // A folder from the tier has only its end.
+        Position from = folder.removed().stream()
+                .filter(gap -> gap.reason() == Gap.Reason.EXPIRED)
+                .map(Gap::to)
+                .reduce(summary.start().last, Position::max);
         Position through = Position.min(end, summary.last());
         if (firstDamage(from, through) == null) {
             return;

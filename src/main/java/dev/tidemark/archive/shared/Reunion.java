@@ -127,7 +127,8 @@ public final class Reunion {
     }
 
     private static boolean isAhead(ArchiveTotals folder, Summary summary) {
-        return folder.lastOrdinal(0) > summary.count().lastOrdinal();
+        // The tier may have events that the row counts as lost.
+        return folder.lastOrdinal(0) > summary.count().lastOrdinal() || folder.last.isAfter(summary.last());
     }
 
     /** Takes the tombstone of a folder. A kill may have kept that from the queue. */

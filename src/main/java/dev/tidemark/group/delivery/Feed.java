@@ -229,11 +229,13 @@ final class Feed {
                     && source.lastOrdinal() >= 0
                     && (open.isEmpty() || !open.element().from().isBefore(next.first()));
             long count = countable ? next.chunk().ordinal(next.from()) - ordinal - 1 : gap.events();
-            addGap(gap, count, Position.max(through, Position.min(gap.to(), below)));
+            addGap(gap, count, Position.min(gap.to(), below));
         }
     }
 
-    private void addGap(Gap gap, long count, Position behind) {
+    /** The position stays below the gaps that are still open, because a later read wouldn't tell their passed parts. */
+    private void addGap(Gap gap, long count, Position end) {
+        Position behind = Position.max(through, open.stream().map(Gap::from).reduce(end, Position::min));
         through = behind;
         known.removeIf(passed -> !passed.to().isAfter(behind));
         known.addAll(KnownGap.above(behind, List.of(gap)));

@@ -28,6 +28,7 @@ public final class EndTable implements YoungStreams {
     private final Map<StreamId, EndText> ends = new ConcurrentHashMap<>();
 
     private final List<StreamRecord> awake = new ArrayList<>();
+    private final List<StreamRecord> tombstones;
 
     /**
      * @param texts the stored ends, by name
@@ -35,6 +36,7 @@ public final class EndTable implements YoungStreams {
      * @throws IllegalArgumentException if the end of a stream that is awake can't be read
      */
     public EndTable(Map<String, String> texts, Collection<StreamRecord> known) {
+        tombstones = known.stream().filter(StreamRecord::deleted).toList();
         Map<String, String> others = new HashMap<>(texts);
         for (StreamRecord record : known) {
             String name = record.id().name().value();
@@ -63,6 +65,11 @@ public final class EndTable implements YoungStreams {
     private void add(EndText end, StreamRecord present) {
         ends.put(present.id(), end);
         awake.add(present);
+    }
+
+    /** The deletions that the tier may lack. */
+    public List<StreamRecord> tombstones() {
+        return tombstones;
     }
 
     /** The streams that weren't idle. */

@@ -64,6 +64,7 @@ public final class FromRedis implements Storage {
                         .map(all -> all.stream()
                                 .anyMatch(text ->
                                         text.contains(stream.generation().toString()))));
+        interim.table.tombstones().forEach(records::inherit);
         retelling = new Retelling(ground, records, attached);
     }
 

@@ -107,6 +107,11 @@ final class RedisRecords implements RecordStore {
         return afterRemoval.apply(record, local.remove(record));
     }
 
+    /** Makes a tombstone of the previous owner one of ours. */
+    void inherit(StreamRecord tombstone) {
+        tombstones.put(tombstone.id(), RecordText.file(tombstone));
+    }
+
     /** Stores this owner's tombstones once more. One that is dropped meanwhile may stay, and the next owner drops it again. */
     Future<?> buryAgain() {
         return Future.join(tombstones.entrySet().stream()
