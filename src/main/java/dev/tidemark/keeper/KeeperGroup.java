@@ -12,7 +12,6 @@ import dev.tidemark.event.id.Position;
 import dev.tidemark.keeper.append.PendingAppend;
 import dev.tidemark.keeper.stripe.AdoptedStripe;
 import dev.tidemark.keeper.stripe.StripeOwner;
-import dev.tidemark.livelog.LiveLogException;
 import dev.tidemark.livelog.StripeAppender;
 import dev.tidemark.runtime.Beats;
 import dev.tidemark.runtime.CallerContext;
@@ -141,6 +140,10 @@ public final class KeeperGroup implements Keepers, Appends, SealedChunks, Stripe
             WriterOrder order) {
         Promise<Appended> promise = callers.promise();
         PendingAppend append = new PendingAppend(events, request, expectedEnd, order, clock.monotonicNs(), promise);
+        append.waitedNs = ((KeeperStream) stream).creationWaitNs;
+        if (append.waitedNs > 0) {
+            promise.future().onComplete(ended -> ((KeeperStream) stream).creationWaitNs = 0);
+        }
         owner(stream, stripe)
                 .execute(keeper -> keeper.stripe((KeeperStream) stream, stripe).append(append));
         return promise.future();
@@ -164,9 +167,7 @@ public final class KeeperGroup implements Keepers, Appends, SealedChunks, Stripe
 
     @Override
     public Future<Void> awaitRoom(Throwable failure, long arrivedNs) {
-        return failure.getCause() instanceof LiveLogException refused
-                        && refused.kind() == LiveLogException.Kind.OUT_OF_MEMORY
-                        && clock.monotonicNs() - arrivedNs < (roomMs - ROOM_LOOK_MS) * 1_000_000
+        return RoomWait.isForFullRedis(failure) && clock.monotonicNs() - arrivedNs < (roomMs - ROOM_LOOK_MS) * 1_000_000
                 ? vertx.timer(ROOM_LOOK_MS)
                 : Future.failedFuture(failure);
     }

@@ -129,6 +129,9 @@ public final class KeeperStream implements LiveStream {
     private volatile Position sweepsBelow = Position.ZERO;
     private final AtomicLong erasures = new AtomicLong();
 
+    /** Time that the creation has waited for room in Redis, until the first append has its response. */
+    volatile long creationWaitNs;
+
     volatile @Nullable Finish finish;
     private volatile ArchiveCut cut = ArchiveCut.NONE;
     private volatile boolean deleted;

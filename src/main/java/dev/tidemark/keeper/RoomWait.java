@@ -1,5 +1,6 @@
 package dev.tidemark.keeper;
 
+import dev.tidemark.livelog.LiveLogException;
 import dev.tidemark.runtime.Clock;
 
 /**
@@ -35,5 +36,10 @@ public final class RoomWait {
 
     public void stored() {
         isShort = false;
+    }
+
+    public static boolean isForFullRedis(Throwable refusal) {
+        return refusal.getCause() instanceof LiveLogException cause
+                && cause.kind() == LiveLogException.Kind.OUT_OF_MEMORY;
     }
 }

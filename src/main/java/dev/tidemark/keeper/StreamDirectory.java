@@ -373,7 +373,11 @@ public final class StreamDirectory implements Streams {
         return create(name, wanted, null)
                 .map(Created::stream)
                 .recover(failure -> keepers.awaitRoom(failure, arrivedNs)
-                        .compose(passed -> createWithRoom(name, wanted, arrivedNs)));
+                        .compose(passed -> createWithRoom(name, wanted, arrivedNs))
+                        .map(made -> {
+                            ((KeeperStream) made).creationWaitNs = clock.monotonicNs() - arrivedNs;
+                            return made;
+                        }));
     }
 
     @Override

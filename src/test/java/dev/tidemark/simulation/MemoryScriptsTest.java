@@ -191,4 +191,38 @@ class MemoryScriptsTest {
                 FOLDERS + " memory.append_wait=0",
                 s -> assertTrue(appendToFullRedis(s).failed()));
     }
+
+    @Test
+    void theWaitsForTheCreationAndForTheEventsShareOneLimit() throws Exception {
+        play(SERVER, "streams.auto_create=true", s -> {
+            s.world.redis.refuseNext(FakeLiveLog.Command.CREATE_STREAM, LiveLogException.Kind.OUT_OF_MEMORY, 6);
+            s.world.redis.refuseNext(FakeLiveLog.Command.APPEND, LiveLogException.Kind.OUT_OF_MEMORY, 100);
+            assertRefusedAfterOneWait(s);
+        });
+    }
+
+    private static void assertRefusedAfterOneWait(ShardScene s) throws IOException {
+        Future<?> append = s.site.owner.send(s.appending("s", "text/plain", "x", ProducerHeaders.NONE));
+        s.run(1_800);
+        assertFalse(append.isComplete());
+        s.run(600);
+        assertTrue(append.failed());
+    }
+
+    @Test
+    void appendsThatWakeTheirStreamWaitInOrderButNotForEver() throws Exception {
+        play(SERVER, ShardScene.YOUNG, s -> {
+            s.append("s", "a");
+            s.awaitIdle("s");
+            s.world.redis.refuseNext(FakeLiveLog.Command.CREATE_STREAM, LiveLogException.Kind.OUT_OF_MEMORY, 6);
+            Future<?> first = s.site.owner.send(s.appending("s", "text/plain", "b", ProducerHeaders.NONE));
+            s.run(200);
+            assertFalse(first.isComplete());
+            s.call(s.appending("s", "text/plain", "c", ProducerHeaders.NONE));
+            s.assertWhole("s", "a", "b", "c");
+            s.awaitIdle("s");
+            s.world.redis.refuseNext(FakeLiveLog.Command.CREATE_STREAM, LiveLogException.Kind.OUT_OF_MEMORY, 100);
+            assertRefusedAfterOneWait(s);
+        });
+    }
 }

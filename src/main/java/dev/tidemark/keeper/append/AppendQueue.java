@@ -9,6 +9,7 @@ import dev.tidemark.event.id.Problem.Stored;
 import dev.tidemark.keeper.KeeperLoop;
 import dev.tidemark.keeper.MemoryBudget;
 import dev.tidemark.keeper.RefusedFor;
+import dev.tidemark.keeper.RoomWait;
 import dev.tidemark.keeper.stripe.Breakdown;
 import dev.tidemark.keeper.stripe.Reconnect;
 import dev.tidemark.keeper.stripe.StripeContext;
@@ -282,7 +283,7 @@ public final class AppendQueue {
 
     private boolean mayWaitFor(RefusedFor full, PendingAppend append) {
         return (full == RefusedFor.MEMORY || full == RefusedFor.REDIS_MEMORY)
-                && loop.room.mayWait(append.arrivedNs)
+                && loop.room.mayWait(append.arrivedNs - append.waitedNs)
                 && loop.memory.budget.mayWait(append.unsentBytes());
     }
 
@@ -302,6 +303,28 @@ public final class AppendQueue {
         append.bounced = refusal;
         append.minted(List.of());
         return true;
+    }
+
+    /** Refuses the appends whose stripe didn't open. If Redis was full, those with time left wait for another opening. */
+    public void notOpened(RuntimeException refusal) {
+        if (!RoomWait.isForFullRedis(refusal)) {
+            failWaiting(refusal);
+        }
+        for (int left = waiting.size(); left > 0; left--) {
+            PendingAppend append = takeWaiting();
+            if (mayWaitFor(RefusedFor.REDIS_MEMORY, append)) {
+                delay(append);
+                waiting.addLast(append);
+                countWaiting(append, 1);
+            } else {
+                append.fail(refusal);
+            }
+        }
+        if (!waiting.isEmpty()) {
+            lacking = RefusedFor.REDIS_MEMORY;
+            retryAtNs = context.clock.monotonicNs() + BOUNCED_NS;
+            loop.counters.redisWaits.add(1);
+        }
     }
 
     /** Refuses the bounced appends, because a later one is stored, or may be. Another try would change their order. */

@@ -45,6 +45,9 @@ public final class PendingAppend {
     /** Monotonic time at which the keeper got the append. */
     final long arrivedNs;
 
+    /** Time that the append has waited for room before that. */
+    public long waitedNs;
+
     /** True once the append has waited for room, or after one that did. */
     boolean isDelayed;
 

@@ -355,15 +355,17 @@ public final class StripeKeeper extends StripeOwner {
     private void openFailed(Throwable cause) {
         become(State.COLD);
         lastBreakdown = lastBreakdown.again(loop.clock.monotonicNs());
-        if (!Problem.isNotFound(cause)) {
-            loop.notOpened(cause);
-            LOG.warn("stripe {} can't be opened: {}", context.stripe, cause.getMessage());
-        }
+        loop.notOpened(cause);
         RuntimeException problem = Refusals.notOpened(cause);
         Promise<Void> failed = opening;
         opening = Promise.promise();
         failed.fail(problem);
-        queue.failWaiting(problem);
+        queue.notOpened(problem);
+        if (queue.firstWaiting() != null) {
+            keeper.watch(this);
+        } else if (!Problem.isNotFound(cause)) {
+            LOG.warn("stripe {} can't be opened: {}", context.stripe, cause.getMessage());
+        }
     }
 
     @Override
@@ -467,7 +469,8 @@ public final class StripeKeeper extends StripeOwner {
     @Override
     public void tick() {
         guard(NONE, () -> {
-            if (state == State.COLD && lastBreakdown.happened()) {
+            PendingAppend first = queue.firstWaiting();
+            if (state == State.COLD && (lastBreakdown.happened() || (first != null && queue.mayGo(first)))) {
                 open();
             }
             if (state != State.CLOSED) {
