@@ -107,6 +107,16 @@ export async function aFailureSaysWhetherEventsMayBeStored({ append, appendAll, 
   same((await tail(stream, 10, direct)).events.map(event => event.data), ['unanswered']);
 }
 
+export async function aTimeoutNamesItsOption({ append, appendMany, settings }, stream, { direct }) {
+  const options = { ...direct, deadlineMs: 0 };
+  const silent = (_, address, { signal: limit }) => new Promise((resolve, reject) => { limit.onabort = () => reject(limit.reason); });
+  const failures = await replacing(globalThis, 'fetch', () => Promise.reject(new DOMException('late', 'TimeoutError')), () => (
+    Promise.all([append(stream, 1, options), appendMany([{ stream, data: 1 }], options)].map(failureOf))));
+  failures.push(await replacing(globalThis, 'fetch', silent, () => (
+    replacing(globalThis, 'setTimeout', (later, task) => later(task), () => failureOf(settings(stream, options))))));
+  same(failures.map(failure => failure.message.includes("'deadlineMs'")), [true, true, true]);
+}
+
 export async function onlyAnAcknowledgementIsASuccess({ append, appendAll, tail }, stream, { direct, foreign }) {
   const via = path => ({ url: `${foreign.url}/${path}` });
   const unknownStream = await failureOf(append(stream, 'moved', via(301)));

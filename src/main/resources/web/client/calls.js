@@ -1,6 +1,6 @@
 // An append from its call to its result, and the memory that all of them hold.
 import { errorOf } from './problems.js';
-import { DEADLINE_MS } from './retries.js';
+import { DEADLINE_MS, lastMessageOf } from './retries.js';
 
 /** @import * as Api from '../../../../../packaging/npm/tidemark.js' */
 
@@ -132,7 +132,7 @@ export class Call {
   fail(failure, stored) {
     if (!this.isOpen) return;
     const shared = asError(failure);
-    const message = shared.message + (stored === 'unknown' ? '; the events may have been stored' : '');
+    const message = lastMessageOf(shared) + (stored === 'unknown' ? '; the events may have been stored' : '');
     const error = new (shared instanceof TypeError ? TypeError : Error)(message, 'cause' in shared ? { cause: shared.cause } : {});
     this.settle(Promise.reject(Object.assign(error, shared, { message, stored })));
   }

@@ -7,7 +7,7 @@ import { ENVELOPES, jsonOf } from './payloads.js';
 import { unusable } from './problems.js';
 import { newProducer } from './producers.js';
 import { ANSWER_MS, ask, streamsAddress } from './requests.js';
-import { mayPass, pauseMs, sleep } from './retries.js';
+import { lastMessageOf, mayPass, pauseMs, sleep } from './retries.js';
 
 /** @import * as Api from '../../../../../packaging/npm/tidemark.js' */
 
@@ -144,7 +144,7 @@ async function outcomesIn(answer, count) {
 function settleParts(parts, call) {
   const appended = parts.flatMap(part => part.appended ?? []);
   const failed = parts.filter(part => !part.appended).map(({ stream, failure, inDoubt }) => (
-    Object.assign(new Error(failure.message, { cause: failure.cause }), failure, { stream, stored: inDoubt ? 'unknown' : 'no' })));
+    Object.assign(new Error(lastMessageOf(failure), { cause: failure.cause }), failure, { stream, stored: inDoubt ? 'unknown' : 'no' })));
   if (failed.length === 0) return call.settle(/** @type {any} */ (appended));
   const names = failed.slice(0, FAILED_SHOWN_MAX).map(({ stream, stored }) => `'${stream}' (stored: ${stored})`);
   if (failed.length > FAILED_SHOWN_MAX) names.push('…');

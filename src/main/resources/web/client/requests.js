@@ -89,7 +89,8 @@ export async function askForText(address, token, { method, body, waitMs = 0, sig
   const stop = () => abort.abort(signal?.reason);
   signal?.throwIfAborted();
   signal?.addEventListener('abort', stop);
-  const timer = setTimeout(() => abort.abort(new Error(`no answer in time from ${address.origin}`)), ANSWER_MS + waitMs);
+  const giveUp = () => abort.abort(new Error(`no answer in time from ${address.origin}`, { cause: new DOMException('timed out', 'TimeoutError') }));
+  const timer = setTimeout(giveUp, ANSWER_MS + waitMs);
   try {
     const content = body && { headers: { 'Content-Type': 'application/json' }, body: JSON.stringify(body) };
     return await (await ask(address, token, { method, ...content, signal: abort.signal })).text();

@@ -16,6 +16,15 @@ export function mayPass(failure) {
 }
 
 /**
+ * @param {any} failure of the last try of a call
+ * @returns {string} its message, with advice if the try got no response in time
+ */
+export function lastMessageOf(failure) {
+  const isTimeout = [failure.name, failure.cause?.name].includes('TimeoutError');
+  return failure.message + (isTimeout ? "; the option 'deadlineMs' limits the retries" : '');
+}
+
+/**
  * @param {number} failures number of failures before this one
  * @returns {number} the pause before the next try, which grows, and differs from client to client
  */
@@ -53,9 +62,13 @@ export async function retrying(call, { deadlineMs = DEADLINE_MS, signal }) {
   for (let failures = 0; ; failures++) {
     try {
       return await call();
-    } catch (failure) {
+    } catch (/** @type {any} */ failure) {
       const pause = pauseMs(failures) / 5;
-      if (signal?.aborted || !mayPass(failure) || !(Date.now() + pause < until)) throw failure;
+      if (signal?.aborted || !mayPass(failure)) throw failure;
+      if (!(Date.now() + pause < until)) {
+        if (failure.cause?.name === 'TimeoutError') failure.message = lastMessageOf(failure);
+        throw failure;
+      }
       await sleep(pause, signal);
     }
   }

@@ -225,13 +225,14 @@ final class Http {
      * Sends a request whose answer is read as it arrives. Apart from a buffer, no more is taken from the connection than the caller reads.
      */
     InputStream open(HttpRequest.Builder request, Duration headWithin) {
-        return begin(request, headWithin).body();
+        return begin(request, headWithin, HttpResponse.BodyHandlers.ofInputStream())
+                .body();
     }
 
     /** The same as {@link #open}, with the answer's head. */
-    HttpResponse<InputStream> begin(HttpRequest.Builder request, Duration headWithin) {
-        HttpResponse<InputStream> response =
-                send(request.timeout(headWithin), HttpResponse.BodyHandlers.ofInputStream(), credentials.isRenewable());
+    HttpResponse<InputStream> begin(
+            HttpRequest.Builder request, Duration headWithin, HttpResponse.BodyHandler<InputStream> handler) {
+        HttpResponse<InputStream> response = send(request.timeout(headWithin), handler, credentials.isRenewable());
         if (response.statusCode() / 100 == 2) {
             return response;
         }

@@ -1,6 +1,8 @@
 package dev.tidemark.client;
 
+import java.io.InputStream;
 import java.net.http.HttpRequest;
+import java.net.http.HttpResponse;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.LinkedHashMap;
@@ -20,16 +22,19 @@ public final class ReadRange {
     /** Silence after which the server's search sends a heartbeat. */
     private static final Duration SEARCH_SILENCE = Duration.ofSeconds(5);
 
-    private static final ReadRange ALL = new ReadRange("events", Map.of(), null);
+    private static final ReadRange ALL = new ReadRange("events", Map.of(), null, null);
 
     private final String below;
     private final Map<String, String> query;
     private final @Nullable Consumer<Gap> gaps;
+    private final @Nullable Duration silenceMax;
 
-    private ReadRange(String below, Map<String, String> query, @Nullable Consumer<Gap> gaps) {
+    private ReadRange(
+            String below, Map<String, String> query, @Nullable Consumer<Gap> gaps, @Nullable Duration silenceMax) {
         this.below = below;
         this.query = query;
         this.gaps = gaps;
+        this.silenceMax = silenceMax;
     }
 
     /** All events that still exist, oldest first, up to the newest one at some moment during the read. */
@@ -48,7 +53,7 @@ public final class ReadRange {
         }
         Map<String, String> more = new LinkedHashMap<>(query);
         more.put(name, value);
-        return new ReadRange(below, more, gaps);
+        return new ReadRange(below, more, gaps, silenceMax);
     }
 
     /** Leaves only events behind this cursor or id. */
@@ -84,7 +89,7 @@ public final class ReadRange {
      * with bounds.
      */
     public ReadRange newest(long events) {
-        return new ReadRange("tail", query, gaps).parameter("n", Long.toString(events));
+        return new ReadRange("tail", query, gaps, silenceMax).parameter("n", Long.toString(events));
     }
 
     /** Reverses the order: newest event first. */
@@ -114,7 +119,24 @@ public final class ReadRange {
 
     /** Does the same as {@link #takingGaps}, but the server still refuses a position in {@link #after} that was removed (410). */
     public ReadRange notingGaps(Consumer<Gap> gaps) {
-        return new ReadRange(below, query, Objects.requireNonNull(gaps));
+        return new ReadRange(below, query, Objects.requireNonNull(gaps), silenceMax);
+    }
+
+    /**
+     * Limits each wait for more of the response; there is no limit by default. After that time, the reader throws {@code connection_lost}. A
+     * read with a filter waits 5 s longer, because a search may be silent for so long.
+     */
+    public ReadRange silenceMax(Duration silenceMax) {
+        if (silenceMax.isNegative() || silenceMax.isZero()) {
+            throw new IllegalArgumentException("silenceMax is " + silenceMax + "; allowed is a duration above 0");
+        }
+        return new ReadRange(below, query, gaps, silenceMax);
+    }
+
+    HttpResponse.BodyHandler<InputStream> body() {
+        return silenceMax == null
+                ? HttpResponse.BodyHandlers.ofInputStream()
+                : WatchedBody.handler(headWithin(silenceMax));
     }
 
     HttpRequest.Builder request(Http http, String stream) {

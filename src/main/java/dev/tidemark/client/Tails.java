@@ -55,7 +55,7 @@ final class Tails {
     InputStream lines(String stream, ReadRange range, Duration within) {
         return read(stream, range, within, Tails::asLines, request -> {
             HttpResponse<InputStream> answer =
-                    home.begin(request.header("Accept", Http.NDJSON), range.headWithin(within));
+                    home.begin(request.header("Accept", Http.NDJSON), range.headWithin(within), range.body());
             if (answer.request().headers().firstValue(DIRECT).isEmpty()
                     || !answer.headers().firstValue("Content-Type").orElse("").startsWith("application/json")) {
                 return new Answer<>(answer.body(), null);

@@ -8,8 +8,13 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.tidemark.cli.FakeServer;
 import dev.tidemark.cli.FakeServer.Answer;
+import dev.tidemark.support.Waiting;
 import java.io.IOException;
 import java.io.InputStream;
+import java.net.InetAddress;
+import java.net.ServerSocket;
+import java.net.Socket;
+import java.net.SocketException;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.time.Instant;
@@ -18,6 +23,8 @@ import java.util.List;
 import java.util.Map;
 import java.util.NoSuchElementException;
 import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.FutureTask;
+import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -242,5 +249,35 @@ class EventReaderIT {
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
         }
+    }
+
+    @Test
+    void aStalledRangeEndsAtItsLimitAndFreesItsConnection() throws Exception {
+        try (ServerSocket port = new ServerSocket(0, 1, InetAddress.getByName("127.0.0.1"))) {
+            FutureTask<byte[]> stalling = new FutureTask<>(() -> {
+                try (Socket socket = port.accept()) {
+                    assertEquals('G', socket.getInputStream().read());
+                    socket.getOutputStream()
+                            .write("HTTP/1.1 200 OK\r\nContent-Length: 99\r\n\r\n{"
+                                    .getBytes(StandardCharsets.US_ASCII));
+                    return socket.getInputStream().readAllBytes();
+                } catch (SocketException reset) {
+                    return new byte[0];
+                }
+            });
+            new Thread(stalling).start();
+            EventReader reader = TidemarkClient.builder("http://127.0.0.1:" + port.getLocalPort())
+                    .build()
+                    .read("s", ReadRange.all().silenceMax(Duration.ofMillis(50)).limit(9));
+            TidemarkException stalled = assertThrows(TidemarkException.class, reader::hasNext);
+            assertEquals(TidemarkException.CONNECTION_LOST, stalled.type());
+            assertTrue(stalled.toString().contains("no answer in time"), stalled::toString);
+            stalling.get(Waiting.DEADLINE_S, TimeUnit.SECONDS);
+        }
+        server.answer(request -> Answer.lines(event(1), END));
+        assertEquals(
+                1,
+                client.read("s", ReadRange.all().silenceMax(Duration.ofDays(1))).stream()
+                        .count());
     }
 }

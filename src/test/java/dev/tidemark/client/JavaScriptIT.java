@@ -208,7 +208,8 @@ class JavaScriptIT {
     @Test
     void inNode() throws Exception {
         // A redirect between other origins hides a page's origin, so the server refuses it there.
-        List<String> cases = Stream.concat(EVERYWHERE.stream(), Stream.of("onlyAnAcknowledgementIsASuccess"))
+        List<String> cases = Stream.concat(
+                        EVERYWHERE.stream(), Stream.of("onlyAnAcknowledgementIsASuccess", "aTimeoutNamesItsOption"))
                 .toList();
         runInNode(cases);
     }
