@@ -16,7 +16,6 @@ import dev.tidemark.read.PositionRange;
 import dev.tidemark.read.ReadRequest;
 import dev.tidemark.read.View;
 import io.vertx.core.Future;
-import java.lang.annotation.Target;
 import java.util.function.Function;
 import java.util.function.UnaryOperator;
 
@@ -150,20 +149,20 @@ public final class Hiding implements EraseCalls {
                                 return keep(stream, event)
                                         .compose(kept -> revise(
                                                 stream,
-                                                erasure -> stream.settings().isCollection()
-                                                        ? withSingle(erasure, event)
-                                                                .withProof(event, proofOf.apply(found.payload()))
-                                                        : withSingle(erasure, event)));
+                                                erasure -> withSingle(stream, erasure, event, found.payload())));
                             });
         });
     }
 
-    private Erasure withSingle(Erasure erasure, Position event) {
-        if (erasure.singles().size() >= SINGLES_MAX || sweeper.singles() >= SHARD_SINGLES_MAX) {
+    private Erasure withSingle(KeeperStream stream, Erasure erasure, Position event, byte[] payload) {
+        Erasure blanked = erasure.with(event, ports.clock().wallMs());
+        Erasure next = stream.settings().isCollection() ? blanked.withProof(event, proofOf.apply(payload)) : blanked;
+        if (next.entries() > SINGLES_MAX
+                || sweeper.singles() + next.entries() - erasure.entries() > SHARD_SINGLES_MAX) {
             throw conflict("allowed are " + SINGLES_MAX + " single erased events in a stream, and " + SHARD_SINGLES_MAX
-                    + " in a shard; erasing all events before an id makes room");
+                    + " in a shard, and those of a collection count twice; erasing all events before an id makes room");
         }
-        return erasure.with(event, ports.clock().wallMs());
+        return next;
     }
 
     private Future<Void> keep(KeeperStream stream, Position event) {

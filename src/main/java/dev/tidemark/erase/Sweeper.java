@@ -57,7 +57,7 @@ public final class Sweeper {
     /** Any thread. */
     public void note(StreamRecord record) {
         Erasure erasure = record.erasure();
-        count(record.id(), erasure.singles().size());
+        count(record.id(), erasure.entries());
         if (!erasure.isSwept()) {
             add(record.id(), erasure.sinceMs());
         }

@@ -50,6 +50,11 @@ public record Erasure(
         return sinceMs == 0;
     }
 
+    /** The size that limits count: single events, and their proofs. */
+    public int entries() {
+        return singles.size() + proofs.size();
+    }
+
     /** The newest erased event. */
     public Position highest() {
         return singles.isEmpty() ? through() : singles.lastKey();
@@ -98,6 +103,9 @@ public record Erasure(
     }
 
     public Erasure withProof(Position copy, String cursor) {
+        if (!singles.containsKey(copy)) {
+            return this;
+        }
         NavigableMap<Position, String> more = new TreeMap<>(proofs);
         more.put(copy, cursor);
         return new Erasure(horizon, singles, more, swept, sinceMs);

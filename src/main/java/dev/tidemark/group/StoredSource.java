@@ -66,7 +66,9 @@ public final class StoredSource implements Source {
 
     @Override
     public long erasures() {
-        return stream.erasures();
+        // The count isn't stored. Earlier erasures are in the record, or in that of another member.
+        boolean hadNone = stream.erasure().isEmpty() && stream.membership() == null;
+        return stream.erasures() + (hadNone ? 0 : 1);
     }
 
     private static ReadRequest after(String after) {

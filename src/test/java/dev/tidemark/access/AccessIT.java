@@ -439,4 +439,23 @@ class AccessIT {
             return null;
         }
     }
+
+    @Test
+    void theHintOfAnErasureNamesOnlyCollectionsThatTheTokenMayRead() throws Exception {
+        String collection = "/v1/streams/all-rooms";
+        String source = "/v1/streams/chat%2Frooms%2F1";
+        HttpRequest create = HttpRequest.newBuilder(URI.create(server.url() + collection))
+                .PUT(BodyPublishers.ofString("{\"collect\":\"chat/rooms/\"}"))
+                .headers("Content-Type", "application/json", "Authorization", "Bearer " + admin)
+                .build();
+        assertEquals(201, client.send(create, BodyHandlers.discarding()).statusCode());
+        assertEquals(201, append("chat/rooms/1", admin));
+        String hidden =
+                call("DELETE", source + "/events?to=2080-01-01", manager).body();
+        assertTrue(hidden.contains("in: one that this token may not read\""), hidden);
+        String named = call("DELETE", source + "/events?to=2080-01-01", admin).body();
+        assertTrue(named.contains("in: all-rooms\""), named);
+        assertEquals(204, call("DELETE", collection, admin).statusCode());
+        assertEquals(204, call("DELETE", source, admin).statusCode());
+    }
 }

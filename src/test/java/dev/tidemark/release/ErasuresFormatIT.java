@@ -17,7 +17,7 @@ import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
 
-/** Format 10 opens whole: a collection, and erasures before and after their sweep. */
+/** Format 10 opens whole: a collection whose last copy is erased, and erasures before and after their sweep. */
 class ErasuresFormatIT extends FormatSample {
     static final Path SAMPLE = Path.of("src/test/resources/formats/10.tar.gz");
 
@@ -36,7 +36,7 @@ class ErasuresFormatIT extends FormatSample {
         return payloads(api, "all").stream()
                 .map(JsonObject::new)
                 .filter(copy -> !copy.containsKey("gap"))
-                .map(copy -> copy.getValue("data"))
+                .map(copy -> copy.getValue("data", "blank"))
                 .toList();
     }
 
@@ -46,7 +46,7 @@ class ErasuresFormatIT extends FormatSample {
         }
         server.api().append("o/1", List.of("9"));
         NewerFormatContract.SOON.until(() -> copies(server.api()).contains(9));
-        assertEquals(List.of(7, 8, 9), copies(server.api()));
+        assertEquals(List.of(7, "blank", 9), copies(server.api()));
         assertTrue(Files.readString(server.data().resolve("id")).endsWith("format 10\n"));
     }
 
@@ -85,6 +85,10 @@ class ErasuresFormatIT extends FormatSample {
         try (ServerProcess server = ServerProcess.start(into.resolve("data"), settings)) {
             server.api().append("o/1", List.of("7", "8"));
             server.api().put("all", "{\"collect\":\"o/\"}");
+            NewerFormatContract.SOON.until(() -> copies(server.api()).contains(8));
+            String last =
+                    Api.ids(server.api().events(Api.stream("all") + "/events")).get(1);
+            Command.against(server.url(), "erase", "all", "--yes", "--id", last).succeeded();
             fillAndErase(server, "swept");
             NewerFormatContract.SOON.until(
                     () -> !server.api().get(Api.stream("swept")).json().getBoolean("erasing"));

@@ -538,4 +538,21 @@ class RespWriteIT {
             spring.await("end", ended -> ended.lines().contains("cancelled"));
         }
     }
+
+    @Test
+    void aStreamThatAnErasureHasEmptiedKeepsItsLastId() throws IOException {
+        String last = add("emptied", 0, 2).get(1);
+        Api api = SERVER.api();
+        assertEquals(
+                200,
+                api.send(api.request(Api.stream("emptied") + "/events?to=2080-01-01")
+                                .DELETE())
+                        .status());
+        for (String form : List.of("", " FULL")) {
+            String info = client.line("XINFO STREAM emptied" + form);
+            assertHas("length\r\n:0\r\n", info);
+            assertHas("entries-added\r\n:2\r\n", info);
+            assertHas("last-generated-id\r\n$" + last.length() + "\r\n" + last, info);
+        }
+    }
 }

@@ -12,6 +12,7 @@ import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import dev.tidemark.event.Erasure;
 import dev.tidemark.event.Finding;
 import dev.tidemark.event.StoredFormat;
 import dev.tidemark.event.id.Position;
@@ -19,6 +20,7 @@ import dev.tidemark.event.id.Problem;
 import dev.tidemark.event.id.StreamName;
 import dev.tidemark.group.GroupId;
 import dev.tidemark.group.Groups;
+import dev.tidemark.group.Settle;
 import dev.tidemark.group.Start;
 import dev.tidemark.group.Take;
 import dev.tidemark.ingest.ProducerHeaders;
@@ -39,7 +41,6 @@ import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
-import java.util.function.Supplier;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
@@ -223,6 +224,45 @@ class ErasingScriptsTest {
         });
     }
 
+    private static List<String> take(ShardScene s, GroupId group) {
+        Take one = new Take("c", 1, 1 << 20, 0, List.of(), Take.Mode.PLAIN, s.world.random.nextLong() | 1);
+        return ScriptedClient.texts(
+                s.call(backend -> backend.groups().take(group, one)).events());
+    }
+
+    private static void postpone(ShardScene s, GroupId group, Position id) {
+        Settle settle = new Settle(Settle.Verb.POSTPONE, "c", List.of(id), HOUR_MS, "");
+        assertEquals(
+                1, s.call(backend -> backend.groups().settle(group, settle)).count());
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"erase take postpone", "erase kill take postpone", "postpone erase kill"})
+    void anErasedJobThatIsPostponedFreesItsKey(String steps) throws Exception {
+        play(SERVER, "", s -> {
+            s.create("s", Map.of());
+            List<String> jobs = List.of("{\"k\":1}", "{\"k\":2}", "{\"k\":2,\"last\":true}");
+            jobs.forEach(job -> s.call(s.appending("s", "application/json", job, ProducerHeaders.NONE)));
+            List<Position> ids = List.copyOf(s.read("s").byId().keySet());
+            GroupId group = new GroupId(S, "g");
+            s.call(backend -> backend.groups()
+                    .put(group, Start.EARLIEST, Map.of("order_key", "@.k", "ack_wait", "1h"), Groups.Existing.KEEP));
+            assertEquals(List.of("{k:1}"), take(s, group));
+            postpone(s, group, ids.get(0));
+            assertEquals(List.of("{k:2}"), take(s, group));
+            for (String step : List.of(steps.split(" "))) {
+                switch (step) {
+                    case "erase" -> erase(s, ids.get(1));
+                    case "postpone" -> postpone(s, group, ids.get(1));
+                    case "kill" -> s.killAndStart();
+                    default -> assertEquals(List.of(), take(s, group));
+                }
+            }
+            assertEquals(List.of("{k:2,last:true}"), take(s, group));
+            assertEquals(List.of(), take(s, group));
+        });
+    }
+
     @Test
     void aGroupGetsNoErasedEventThatItHasReadAheadOrHolds() throws Exception {
         play(SERVER, "", s -> {
@@ -230,23 +270,11 @@ class ErasingScriptsTest {
             GroupId group = new GroupId(S, "g");
             s.call(backend ->
                     backend.groups().put(group, Start.EARLIEST, Map.of("ack_wait", "1s"), Groups.Existing.KEEP));
-            Supplier<List<String>> take = () -> ScriptedClient.texts(s.call(backend -> backend.groups()
-                            .take(
-                                    group,
-                                    new Take(
-                                            "c",
-                                            1,
-                                            1 << 20,
-                                            0,
-                                            List.of(),
-                                            Take.Mode.PLAIN,
-                                            s.world.random.nextLong() | 1)))
-                    .events());
-            assertEquals(marked("a"), take.get());
+            assertEquals(marked("a"), take(s, group));
             erase(s, ids.get(0));
             erase(s, ids.get(1));
             s.run(2_500);
-            assertEquals(marked("c"), take.get());
+            assertEquals(marked("c"), take(s, group));
             assertEquals(
                     1,
                     s.call(backend -> backend.groups().pending(group, KeyedWork.ALL))
@@ -407,6 +435,46 @@ class ErasingScriptsTest {
                             .collections());
             s.run(60_000);
             assertEquals(Map.of(), Remains.in(s.world, s.site));
+        });
+    }
+
+    @Test
+    void aCollectionDoesNotCopyAgainWhatLiesBelowItsHorizon() throws Exception {
+        play(SERVER, "", s -> {
+            s.create("s", Map.of("collect", "o/"));
+            s.append("o/1", "first");
+            s.run(100_000);
+            s.append("o/1", "secret");
+            s.run(1_000);
+            s.append("o/2", "kept");
+            Position kept = s.read("s").byId().lastKey();
+            eraseBefore(s, kept);
+            s.killAndStart();
+            s.run(3_000);
+            assertEquals(Set.of(kept), s.read("s").byId().keySet());
+        });
+    }
+
+    @Test
+    void aBlankOfACollectionCountsTwice() throws Exception {
+        play(SERVER, "", s -> {
+            s.create("s", Map.of("collect", "o/"));
+            s.append("o/1", "a");
+            s.append("o/1", "b");
+            List<Position> copies = List.copyOf(s.read("s").byId().keySet());
+            TreeMap<Position, Long> singles = new TreeMap<>();
+            IntStream.range(0, 9_997)
+                    .forEach(n -> singles.put(new Position(copies.get(0).ms() - 1, n), 1L));
+            Erasure nearlyFull = new Erasure(Erasure.NONE.horizon(), singles, Erasure.NONE.proofs(), 1, 0);
+            s.call(backend -> s.figures().streams().revise(s.kept("s"), none -> nearlyFull));
+            erase(s, copies.get(0));
+            s.killAndStart();
+            assertEquals(
+                    Problem.Kind.CONFLICT,
+                    assertThrows(Problem.class, () -> erase(s, copies.get(1))).kind());
+            eraseBefore(s, copies.get(1));
+            erase(s, copies.get(1));
+            assertEquals(Set.of(copies.get(1)), s.kept("s").erasure().proofs().keySet());
         });
     }
 

@@ -27,17 +27,35 @@ final class ErasedJobs {
     boolean hasWork() {
         return !group.scheduled.isEmpty()
                 && (group.keys != null || group.settings.ordered())
-                && (reached != null || erasures != ledger.source.erasures());
+                && (reached != null || erasures != ledger.source.erasures() || !group.mayBeErased.isEmpty());
     }
 
     /** Reads some events. Never fails: those that can't be read keep their time. */
     Future<Void> step(Lease room) {
-        erasures = reached == null ? ledger.source.erasures() : erasures;
+        if (reached == null && erasures == ledger.source.erasures()) {
+            List<Position> late = group.mayBeErased.stream().limit(IDS_AT_ONCE).toList();
+            return check(late, room)
+                    .andThen(read -> late.subList(0, read.result()).forEach(group.mayBeErased::remove))
+                    .mapEmpty();
+        }
+        if (reached == null) {
+            erasures = ledger.source.erasures();
+            group.soughtThrough = group.pending.isEmpty() ? Position.ZERO : group.pending.lastKey();
+            group.mayBeErased.clear();
+        }
         List<Position> ids = group.pending.tailMap(reached == null ? Position.ZERO : reached, false).values().stream()
                 .filter(Kept::isScheduled)
                 .limit(IDS_AT_ONCE)
                 .map(kept -> kept.id)
                 .toList();
+        return check(ids, room)
+                .andThen(read -> reached =
+                        read.result() == ids.size() && ids.size() < IDS_AT_ONCE ? null : ids.get(read.result() - 1))
+                .mapEmpty();
+    }
+
+    /** Gives the number of the first ids that are done. */
+    private Future<Integer> check(List<Position> ids, Lease room) {
         return Fetch.of(ledger, ids, Feed.PAGE_BYTES, room)
                 .map(found -> {
                     found.gone.keySet().forEach(this::bringForward);
@@ -46,10 +64,7 @@ final class ErasedJobs {
                             .forEach(event -> bringForward(event.first()));
                     return found.events.size() + found.gone.size();
                 })
-                .otherwise(ids.size())
-                .andThen(read -> reached =
-                        read.result() == ids.size() && ids.size() < IDS_AT_ONCE ? null : ids.get(read.result() - 1))
-                .mapEmpty();
+                .otherwise(ids.size());
     }
 
     private void bringForward(Position id) {

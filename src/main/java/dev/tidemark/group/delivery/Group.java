@@ -85,6 +85,12 @@ final class Group {
     /** True if an event above the position was postponed or woken since the {@link Feed} was made. */
     boolean outdatesFeed;
 
+    /** The highest pending id when {@link ErasedJobs} began its last round, which passes over events that aren't postponed yet. */
+    Position soughtThrough = Position.ZERO;
+
+    /** Events up to there that were postponed since. */
+    final NavigableSet<Position> mayBeErased = new TreeSet<>();
+
     /** Heap of the failures of pending and dead events. */
     private long failureBytes;
 

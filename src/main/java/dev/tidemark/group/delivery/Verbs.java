@@ -445,6 +445,10 @@ final class Verbs {
     private void postpone(Set<Kept> events, long delayMs) {
         long dueMs = ledger.ports.clock().wallMs() + delayMs;
         events.forEach(kept -> change(group.hold(kept, kept.mark.postponed(), dueMs)));
+        events.stream()
+                .map(kept -> kept.id)
+                .filter(id -> !id.isAfter(group.soughtThrough))
+                .forEach(group.mayBeErased::add);
         group.outdatesFeed |= events.stream().anyMatch(kept -> kept.id.isAfter(group.position));
         heldAfter(events).forEach(kept -> mark(kept, kept.mark.untried()));
     }
