@@ -2,6 +2,7 @@ package dev.tidemark.server.config;
 
 import dev.tidemark.event.Limits;
 import dev.tidemark.event.settings.Setting;
+import dev.tidemark.event.settings.StreamRule;
 import dev.tidemark.event.settings.StreamSettings;
 import java.nio.file.Path;
 import java.util.EnumMap;
@@ -171,10 +172,25 @@ public final class ConfigurationLoader {
             values.put(setting, value(ConfigurationKey.streamDefault(setting)));
         }
         values.remove(Setting.TAIL_CAPACITY, ConfigurationKey.BY_READERS);
+        StreamSettings defaults;
         try {
-            return StreamSettings.DEFAULT.with(values);
+            defaults = StreamSettings.DEFAULT.with(values);
         } catch (IllegalArgumentException e) {
             throw new ConfigurationException("streams.defaults." + e.getMessage());
+        }
+        value(ConfigurationKey.STREAMS_RULES).forEach(rule -> checkRule(rule, defaults));
+        return defaults;
+    }
+
+    /** A contradiction would fail each append that creates a stream. A lifetime is left out where it doesn't fit. */
+    private static void checkRule(StreamRule rule, StreamSettings defaults) {
+        Map<Setting, Object> retention = new EnumMap<>(rule.lifetimes());
+        retention.keySet().removeIf(Setting::isLifetime);
+        try {
+            var unused = defaults.with(retention);
+        } catch (IllegalArgumentException e) {
+            throw new ConfigurationException(
+                    "streams.rules: in the rule for '" + rule.prefix() + "', " + e.getMessage());
         }
     }
 }

@@ -363,4 +363,16 @@ class ConfigurationLoaderTest {
                         .limits()
                         .arrayValuesMax());
     }
+
+    @Test
+    void aRuleThatContradictsTheDefaultsIsRefused() {
+        assertEquals(
+                "streams.rules: in the rule for 'a/', archive_max_age is 30m; it can't be below live_max_age = 1h",
+                refusal("streams:", "  rules: [{ prefix: a/, archive_max_age: 30m }]"));
+        Configuration fitting = loadYaml(
+                "streams:",
+                "  defaults: { stripes: 2, live_max_age: 5m }",
+                "  rules: [{ prefix: a/, archive_max_age: 30m, finish_after_idle: 5m }]");
+        assertEquals(1, fitting.get(ConfigurationKey.STREAMS_RULES).size());
+    }
 }
