@@ -34,7 +34,6 @@ import org.junit.jupiter.api.io.TempDir;
 /** SIGTERM to the built server. */
 @Tag("T12")
 @Tag("failure-12")
-@FreshJvms
 class CleanStopIT {
     private static final String STREAM = "flights";
     private static final long SHUTDOWN_MS = 10_000;
@@ -53,7 +52,10 @@ class CleanStopIT {
         return Objects.requireNonNull(api.get());
     }
 
-    @CanIgnoreReturnValue
+    private void restart() {
+        use(ServerProcess.start(data));
+    }
+
     private ServerProcess server() {
         return server(SHUTDOWN_MS, Map.of());
     }
@@ -61,7 +63,11 @@ class CleanStopIT {
     private ServerProcess server(long shutdownMs, Map<String, String> more) {
         Map<String, String> environment = new HashMap<>(more);
         environment.put("TIDEMARK_SHUTDOWN_TIMEOUT", shutdownMs + "ms");
-        ServerProcess server = ServerProcess.start(data, environment);
+        return use(ServerProcess.startFresh(data, environment));
+    }
+
+    @CanIgnoreReturnValue
+    private ServerProcess use(ServerProcess server) {
         toClose.add(0, server);
         api.set(server.api());
         return server;
@@ -100,7 +106,7 @@ class CleanStopIT {
                 first.log().stream().anyMatch(line -> line.contains(" WARN ") && !line.contains("CVE-")),
                 () -> "warnings: " + first.log());
 
-        server();
+        restart();
         JsonObject seam = api().seam(STREAM);
         writers.forEach(Writer::stop);
         List<Seen> whole =
@@ -130,7 +136,7 @@ class CleanStopIT {
         writer.awaitAcked(500);
         writer.stop();
         assertEquals(ServerProcess.TERMINATED, first.terminate());
-        server();
+        restart();
         JsonObject seam = api().seam(STREAM);
         assertEquals(seam.getString("tail"), seam.getString("watermark"), () -> "W after a clean stop: " + seam);
         assertEquals(writer.acked(), (long) seam.getLong("archived_events"), () -> "archived: " + seam);
@@ -186,7 +192,7 @@ class CleanStopIT {
         Writer writer = new Writer(0, STREAM, this::api, SEED, 60, 0);
         ServerProcess stopped = stopWhileTheArchiveIsSlow(SHUTDOWN_MS, 2_000, writer);
         assertFalse(warns(stopped, "only in Redis"), () -> "log: " + stopped.log());
-        server();
+        restart();
         JsonObject seam = api().seam(STREAM);
         assertKept(writer);
         long archived = Seen.ofLines(
@@ -208,12 +214,13 @@ class CleanStopIT {
                         .anyMatch(line ->
                                 line.matches(".* WARN .*stream flights: [1-9]\\d* events above .* are only in Redis")),
                 () -> "log: " + stopped.log());
-        server();
+        restart();
         writer.awaitAcked(1);
         assertKept(writer);
     }
 
     @Test
+    @FreshJvms
     void aStopDuringTheStartLeavesNoProcessBehind() throws Exception {
         for (int pauseMs = 0; pauseMs < 3_000; pauseMs += 1_000) {
             ServerProcess server = ServerProcess.launch(data, Map.of(), List.of());

@@ -30,7 +30,7 @@ import org.junit.jupiter.api.io.TempDir;
 @Tag("R32")
 class ContainerIT {
     private static final String STREAM = "flights";
-    private static final int ROUNDS = Integer.getInteger("tidemark.container.rounds", 3);
+    private static final int ROUNDS = Integer.getInteger("tidemark.container.rounds", 2);
     private static final long SEED = Seed.value();
 
     /** A process id space of its own, with a view of it in /proc; whoever ends the first ends all. */

@@ -29,10 +29,18 @@ class GroupRestartsIT {
     private final int respPort = TestJvms.freePort();
 
     private ServerProcess start(Map<String, String> more) {
+        return ServerProcess.start(dir, settings(more));
+    }
+
+    private ServerProcess startWithSmallHeap() {
+        return ServerProcess.startJvm(dir, settings(Map.of()), List.of("-Xmx96m", "-XX:+UseG1GC"));
+    }
+
+    private Map<String, String> settings(Map<String, String> more) {
         Map<String, String> settings = new HashMap<>(more);
         settings.putAll(Map.of(
                 "TIDEMARK_RESP_PORT", "" + respPort, "TIDEMARK_RESP_WRITE", "true", "TIDEMARK_REDIS_FSYNC", "no"));
-        return ServerProcess.startJvm(dir, settings, List.of("-Xmx96m", "-XX:+UseG1GC"));
+        return settings;
     }
 
     private static Api.Answer take(GroupAt group) {
@@ -109,7 +117,7 @@ class GroupRestartsIT {
     @Test
     void theLimitsOnPendingEventsAndConsumersHoldForTheWholeServer() throws IOException {
         long kept;
-        try (ServerProcess server = start(Map.of());
+        try (ServerProcess server = startWithSmallHeap();
                 RespSocket redis = new RespSocket(respPort)) {
             for (String stream : List.of("a", "b", "c")) {
                 for (int i = 0; i < (stream.equals("c") ? 1 : 3); i++) {
@@ -134,7 +142,7 @@ class GroupRestartsIT {
             assertTrue(consumers > 5_000 && consumers < 6_000, consumers + " consumers");
             server.terminate();
         }
-        try (ServerProcess server = start(Map.of());
+        try (ServerProcess server = startWithSmallHeap();
                 RespSocket redis = new RespSocket(respPort)) {
             assertEquals(0, takeAll(redis, "b"));
             assertEquals(100, takeAll(redis, "c"), "a further group has room for a consumer and some events");

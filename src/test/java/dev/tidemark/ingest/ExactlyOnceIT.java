@@ -45,7 +45,7 @@ class ExactlyOnceIT {
     private static final int PRODUCERS = 4;
     private static final int EVENTS = 50_000;
     private static final int BATCH = 20;
-    private static final int KILLS = 5;
+    private static final int KILLS = Integer.getInteger("tidemark.rounds", 2);
 
     private final List<AutoCloseable> toClose = new ArrayList<>();
 

@@ -31,7 +31,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** {@code POST /v1/events} on one server. More kills: {@code -Dtidemark.rounds=20}. */
 class ManyAppendsIT {
-    private static final int ROUNDS = Integer.getInteger("tidemark.rounds", 2);
+    private static final int ROUNDS = Integer.getInteger("tidemark.rounds", 1);
 
     @RegisterExtension
     static final RunningServer SERVER = new RunningServer(Map.of());

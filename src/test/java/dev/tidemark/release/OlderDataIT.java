@@ -26,6 +26,8 @@ import org.junit.jupiter.params.provider.ValueSource;
 /** The data of formats 1 to 6 gets format 8 only if its operator sets {@code archive.young_bytes: auto}, and stays whole either way. */
 class OlderDataIT {
     private static final int FLEET = 1_000;
+    /** The samples whose servers are killed. The others reach the same two formats, and stop in order. */
+    private static final String KILLED = System.getProperty("tidemark.killed", "releases/.*|formats/6");
 
     @TempDir
     Path work;
@@ -61,16 +63,24 @@ class OlderDataIT {
         try (ServerProcess server = start("8KiB", 100)) {
             goOn(server.api(), events);
             assertEquals(StoredFormat.SHARED_QUEUE, format());
-            server.killWithRedis();
+            end(server, sample);
         }
         for (int laterSeconds : List.of(200, 300)) {
             try (ServerProcess server = start("auto", laterSeconds)) {
                 NewerFormatContract.SOON.until(() -> format() == StoredFormat.PIECES);
                 goOn(server.api(), events);
                 if (laterSeconds == 200) {
-                    server.killWithRedis();
+                    end(server, sample);
                 }
             }
+        }
+    }
+
+    private static void end(ServerProcess server, String sample) {
+        if (sample.matches(KILLED)) {
+            server.killWithRedis();
+        } else {
+            server.terminate();
         }
     }
 

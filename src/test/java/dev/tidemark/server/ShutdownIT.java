@@ -9,7 +9,6 @@ import dev.tidemark.support.Speed;
 import dev.tidemark.support.client.Api;
 import dev.tidemark.support.client.Crowd;
 import dev.tidemark.support.client.Follower;
-import dev.tidemark.support.jvm.FreshJvms;
 import io.vertx.core.json.JsonObject;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -19,6 +18,7 @@ import java.util.ArrayList;
 import java.util.Collections;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.stream.Collectors;
@@ -29,7 +29,6 @@ import org.junit.jupiter.api.io.TempDir;
 /** SIGTERM under load, with many followers, some of whom are frozen: they never read, nor answer a close. */
 @Tag("R50")
 @Tag("failure-12")
-@FreshJvms
 class ShutdownIT {
     private static final int FOLLOWERS = 200;
     private static final int FROZEN = 5;
@@ -45,7 +44,7 @@ class ShutdownIT {
 
     @Test
     void everyOneIsToldWhereToResumeAndNothingIsMissingAfterwards() throws Exception {
-        ServerProcess server = ServerProcess.start(dir);
+        ServerProcess server = ServerProcess.startFresh(dir, Map.of());
         try (Crowd crowd = new Crowd(server.url())) {
             Api api = server.api();
             assertEquals(201, api.put("s", "{}").status());

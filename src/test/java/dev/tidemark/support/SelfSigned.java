@@ -2,6 +2,7 @@ package dev.tidemark.support;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
+import dev.tidemark.support.build.TestJvms;
 import java.io.IOException;
 import java.net.http.HttpClient;
 import java.nio.file.Files;
@@ -24,6 +25,7 @@ public final class SelfSigned {
         Process keytool = new ProcessBuilder(
                         Path.of(System.getProperty("java.home"), "bin", "keytool")
                                 .toString(),
+                        "-J" + TestJvms.FIRST_COMPILER,
                         "-genkeypair",
                         "-alias",
                         "it",

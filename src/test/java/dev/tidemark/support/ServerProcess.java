@@ -35,13 +35,14 @@ public final class ServerProcess implements AutoCloseable {
     private static final Pattern READY = Pattern.compile("ready on (https?://\\S+)");
 
     private static final String CHECK_LOOPS = "-ea:dev.tidemark.runtime.BlockingCalls";
+    private static final String HEAP = "-Xmx512m";
 
     /** Exit code of a JVM that has stopped in order because of SIGTERM. */
     public static final int TERMINATED = RepeatedMain.TERMINATED;
 
-    /** Variables that a JVM reads once, or whose effect outlasts a server. */
-    private static final Pattern OF_THE_PROCESS =
-            Pattern.compile("(?!TIDEMARK_).*|TIDEMARK_(LOG_FORMAT|TEST_CLOCK_FILE)");
+    /** Variables that a JVM reads once, or whose effect outlasts a server. Each S3 client reads its login anew. */
+    private static final Pattern OF_THE_PROCESS = Pattern.compile(
+            "(?!TIDEMARK_|AWS_(ACCESS_KEY_ID|SECRET_ACCESS_KEY|EC2_METADATA_DISABLED)$).*|TIDEMARK_(LOG_FORMAT|TEST_CLOCK_FILE)");
 
     /** Time for which {@link #close} waits to save a JVM. */
     private static final long CLOSE_MS = 4_000;
@@ -86,6 +87,11 @@ public final class ServerProcess implements AutoCloseable {
         return start(data, Map.of());
     }
 
+    /** As {@link #start(Path, Map, String...)} with {@link FreshJvms}, for a test whose other servers need no new JVM. */
+    public static ServerProcess startFresh(Path data, Map<String, String> environment) {
+        return startJvm(data, environment, List.of(HEAP));
+    }
+
     /** As {@link #start(Path, Map, String...)}, with flags for the JVM, such as a smaller heap. */
     public static ServerProcess startJvm(Path data, Map<String, String> environment, List<String> jvm) {
         List<String> command = javaWithFlags(jar());
@@ -115,7 +121,7 @@ public final class ServerProcess implements AutoCloseable {
     private static ServerProcess launch(
             List<String> before, String jar, Path data, Map<String, String> environment, List<String> words) {
         List<String> command = javaWithFlags(jar);
-        command.add("-Xmx512m");
+        command.add(HEAP);
         if (before.isEmpty()
                 && !jar.equals(System.getProperty("tidemark.release.jar"))
                 && !FreshJvms.Scope.isOpen()

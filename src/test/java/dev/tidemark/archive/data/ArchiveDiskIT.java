@@ -30,7 +30,6 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** The archive's disk can't be written, or is full: nothing is trimmed, health says so, it heals by itself. */
 @Tag("failure-7")
-@FreshJvms // a reused JVM keeps a mapping until its next collection, and so the disk stays busy
 class ArchiveDiskIT {
     private static final String STREAM = "flights";
     private static final int KEEP = 50;
@@ -201,6 +200,7 @@ class ArchiveDiskIT {
     /** The archive fills a disk by itself: nobody takes space away at a chosen moment. */
     @Test
     @Tag("R09")
+    @FreshJvms // a reused JVM keeps a mapping until its next collection, and so the disk stays busy
     void aFullDiskStopsFoldingInTimeAndNothingElseAndHealsAlone() throws IOException {
         MountedDisk disk = disk(200);
         ServerProcess server = start();
@@ -252,6 +252,7 @@ class ArchiveDiskIT {
     /** Others fill the disk to its last byte, also while a new file is made; then a start on it. */
     @Test
     @Tag("R09")
+    @FreshJvms
     void aDiskThatOthersFilledToTheLastByteEndsNoProcess() throws IOException {
         MountedDisk disk = disk(120);
         ServerProcess first = start();

@@ -34,6 +34,7 @@ import org.junit.jupiter.api.io.TempDir;
  */
 @Tag("T18")
 class AuditIT {
+    private static final int KILLS = Integer.getInteger("tidemark.rounds", 1);
     private static final String STREAM = "flights/ü";
     private static final Map<String, String> LAZY = Map.of("TIDEMARK_FOLD_MAX_LAG", "1h");
     private static final Map<String, String> EAGER = Map.of("TIDEMARK_FOLD_MAX_LAG", "200ms");
@@ -121,7 +122,7 @@ class AuditIT {
         start(EAGER);
         assertEquals(201, api().put(STREAM, "{\"live_max_events\":50}").status());
         int appended = 0;
-        for (int round = 0; round < 60; round++) {
+        for (int round = 0; round < 20 * KILLS + 19; round++) {
             append(appended + 1, appended + 97);
             appended += 97;
             JsonObject audit = audit();

@@ -7,6 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import dev.tidemark.support.ServerProcess;
 import dev.tidemark.support.Waiting;
 import dev.tidemark.support.client.Api;
+import dev.tidemark.support.jvm.FreshJvms;
 import dev.tidemark.tier.FakeBucket;
 import dev.tidemark.tier.S3Server;
 import java.io.IOException;
@@ -78,6 +79,7 @@ class TierStopIT {
     }
 
     @Test
+    @FreshJvms // the end of the process ends the upload
     void aStopThatRunsOutOfTimeNamesTheStreamsThatAreLeft() {
         environment.put("TIDEMARK_SHUTDOWN_TIMEOUT", "2s");
         bucket.hangs = (kind, name) -> name.endsWith(".seg");
