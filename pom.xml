@@ -57,6 +57,8 @@
     <maven.test.redirectTestOutputToFile>true</maven.test.redirectTestOutputToFile>
     <!-- Tests run much code for a short time: the second compiler would take more processor time than it saves. -->
     <test.compiler>-XX:TieredStopAtLevel=1 -XX:ReservedCodeCacheSize=128m</test.compiler>
+    <!-- .ci/run puts the flag for huge pages here, if the system has them. -->
+    <test.pages/>
     <!-- With assertions on, this class keeps every thread-local of every file that was ever opened, and walks them all at each opening. -->
     <test.chronicle>-da:net.openhft.chronicle.core.threads.CleaningThreadLocal</test.chronicle>
     <!-- What the archive library needs of the JDK; the jar's manifest says the same. -->
@@ -506,7 +508,7 @@
         <artifactId>maven-surefire-plugin</artifactId>
         <version>3.5.4</version>
         <configuration>
-          <argLine>${jvm.opens} ${test.compiler} ${test.chronicle} -XX:+UseSerialGC -Xmx1g -Djava.io.tmpdir=${test.tmp} -Dtidemark.jvm=${surefire.forkNumber}</argLine>
+          <argLine>${jvm.opens} ${test.compiler} ${test.pages} ${test.chronicle} -XX:+UseSerialGC -Xmx1g -Djava.io.tmpdir=${test.tmp} -Dtidemark.jvm=${surefire.forkNumber}</argLine>
           <forkCount>${test.jvms}</forkCount>
           <groups>${test.unit.tags}</groups>
           <!-- Short classes come last, so no JVM waits long for another. -->
@@ -518,7 +520,7 @@
         <artifactId>maven-failsafe-plugin</artifactId>
         <version>3.5.4</version>
         <configuration>
-          <argLine>${jvm.opens} ${test.compiler} ${test.chronicle} -XX:+UseSerialGC -Xmx1g -Djava.io.tmpdir=${test.tmp} -Dtidemark.jvm=${surefire.forkNumber}</argLine>
+          <argLine>${jvm.opens} ${test.compiler} ${test.pages} ${test.chronicle} -XX:+UseSerialGC -Xmx1g -Djava.io.tmpdir=${test.tmp} -Dtidemark.jvm=${surefire.forkNumber}</argLine>
           <forkCount>${test.jvms}</forkCount>
           <groups>${test.integration.tags}</groups>
           <!-- The long classes of tier, shard and release come first, so no JVM waits long for another at the end. -->

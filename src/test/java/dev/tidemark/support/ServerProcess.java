@@ -128,6 +128,7 @@ public final class ServerProcess implements AutoCloseable {
                 && environment.keySet().stream().noneMatch(OF_THE_PROCESS.asMatchPredicate())) {
             // With G1, the first server would set the interval of collections for all later ones.
             command.addAll(List.of("-XX:+UseSerialGC", "-Xms96m", "-XX:ReservedCodeCacheSize=128m"));
+            command.addAll(TestJvms.HUGE_PAGES);
             return new ServerProcess(data, ReusedJvm.server(command, jar, words, Patience.withDefault(environment)));
         }
         command.addAll(0, before);

@@ -1,6 +1,7 @@
 package dev.tidemark.support.build;
 
 import java.io.IOException;
+import java.lang.management.ManagementFactory;
 import java.net.ServerSocket;
 import java.nio.channels.FileChannel;
 import java.nio.file.Files;
@@ -17,6 +18,11 @@ public final class TestJvms {
     /** Flags that shorten the start of a node, except in long runs, whose pauses are figures. */
     public static final List<String> SHORT_WARM_UP =
             System.getProperty("tidemark.rounds") == null ? List.of("-Dtidemark.warmUps=2") : List.of();
+
+    /** The flag for huge pages, if the test's own JVM has it. Not for a JVM whose resident memory is measured. */
+    public static final List<String> HUGE_PAGES = ManagementFactory.getRuntimeMXBean().getInputArguments().stream()
+            .filter("-XX:+UseTransparentHugePages"::equals)
+            .toList();
 
     private static final int PORTS = 2_000;
     /** Each JVM has its own ports, below those that the system gives to connections. So a server can be restarted on its port. */
