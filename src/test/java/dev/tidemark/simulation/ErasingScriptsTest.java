@@ -358,6 +358,37 @@ class ErasingScriptsTest {
     }
 
     @Test
+    void laterSegmentsOfTheHorizonsFileStayInTheTier() throws Exception {
+        play(Plan.Kind.SERVER_WITH_TIER, ShardScene.FOLDERS + " tier.max_lag=6s tier.local_max_age=1h", s -> {
+            s.run(60_000);
+            s.create("s", Map.of("roll", "hourly", "live_max_age", "2s"));
+            append(s, "old");
+            s.run(1_000);
+            append(s, "a");
+            // An owner with all events would replace the small segment by a longer one.
+            s.stop();
+            s.startFromTier();
+            Position kept = append(s, "b").get(0);
+            s.stop();
+            s.world.time.run(24 * HOUR_MS);
+            s.start();
+            append(s, "c");
+            s.run(100_000);
+            assertEquals(
+                    3,
+                    s.objects("s/s/").keySet().stream()
+                            .filter(name -> name.endsWith(".seg"))
+                            .count());
+            s.stop();
+            s.startFromTier();
+            eraseBefore(s, kept);
+            assertSwept(s, "b c");
+            s.run(700_000);
+            assertReads(s, "b c");
+        });
+    }
+
+    @Test
     void aReplacedSegmentHidesNoLaterOne() throws Exception {
         play(SERVER_WITH_TIER, FOLDERS + " tier.local_max_age=1h", s -> {
             s.create("s", Map.of("roll", "hourly", "archive_max_age", "30d"));

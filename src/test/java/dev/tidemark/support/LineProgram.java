@@ -102,7 +102,7 @@ public final class LineProgram implements AutoCloseable {
 
     /** Waits until it has ended by itself, and all that it printed is here. */
     public void awaitEnd() throws InterruptedException {
-        if (!process.waitFor(30, java.util.concurrent.TimeUnit.SECONDS)) {
+        if (!process.waitFor(Waiting.DEADLINE_S, java.util.concurrent.TimeUnit.SECONDS)) {
             throw new AssertionError("it doesn't end: " + lines());
         }
         reader.join();
