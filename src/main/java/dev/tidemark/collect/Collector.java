@@ -69,6 +69,11 @@ final class Collector {
 
     private String failure = "";
 
+    /** The end of the copies that Redis has lost, and that are archived since. */
+    private Position rescued = Position.ZERO;
+
+    private boolean isRescuing;
+
     // Any thread.
     private final AtomicBoolean isStepDue = new AtomicBoolean();
     private volatile String trouble = "";
@@ -229,7 +234,28 @@ final class Collector {
         return "";
     }
 
+    /** A later copy would prove a position above those that Redis has lost. After a kill, nobody would copy them again. */
+    private boolean awaitsRescue() {
+        Position lost = collection.redisLacksThrough();
+        if (lost.isAfter(rescued) && !isRescuing) {
+            isRescuing = true;
+            ports.keepAll()
+                    .apply(collection)
+                    .onComplete(kept -> ports.loop().post(() -> {
+                        isRescuing = false;
+                        rescued = kept.succeeded() ? lost : rescued;
+                    }));
+        }
+        return lost.isAfter(rescued);
+    }
+
     private String shortage() {
+        if (collection.isCutOff()) {
+            return "the live log can't be reached";
+        }
+        if (awaitsRescue()) {
+            return "copies that Redis has lost aren't archived yet";
+        }
         StreamSnapshot snapshot = collection.snapshot();
         return snapshot.isOpen() && snapshot.payloadBytesAfter(collection.published(0).folded) > UNFOLDED_BYTES_MAX
                 ? "the collection's newest copies aren't archived yet"

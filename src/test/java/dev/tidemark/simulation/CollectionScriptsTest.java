@@ -204,6 +204,27 @@ class CollectionScriptsTest {
     }
 
     @Test
+    void noCopyHidesThoseThatRedisHasLostUnderALivingOwner() throws Exception {
+        play(Plan.Kind.CLUSTER, FOLDERS, s -> {
+            s.create("all", Map.of("collect", "o/"));
+            s.archive("o/1", "a");
+            awaitCheckpoint(s);
+            s.archive("o/1", "b");
+            assertCopies(s, "a b");
+            s.world.refusedWrites = "put s/all/.*seg";
+            s.emptyRedis();
+            s.run(1_000);
+            s.append("o/1", "c");
+            s.run(1_000);
+            s.kill();
+            s.world.refusedWrites = "";
+            s.start();
+            // An owner that dies so soon after a loss is doubted.
+            assertCopies(s, "a b c [lost]");
+        });
+    }
+
+    @Test
     void lostCopiesReturnAfterAGap() throws Exception {
         play(SERVER, FOLDERS, s -> {
             s.create("all", Map.of("collect", "o/"));
