@@ -10,7 +10,7 @@ import io.vertx.core.Vertx;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
-import java.util.Set;
+import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.BiPredicate;
 import org.slf4j.Logger;
@@ -29,7 +29,7 @@ final class ShardDirectories {
     private final DiskWatch disk;
 
     // Used by look, on one worker at a time.
-    private final Set<Path> leftOver = ConcurrentHashMap.newKeySet();
+    private final Map<Path, Long> unusedSinceNs = new ConcurrentHashMap<>();
     private volatile long sweepAtNs;
 
     /** @param isUsed is asked about a shard's number and one of its directories; any thread */
@@ -63,11 +63,12 @@ final class ShardDirectories {
         if (!full && clock.monotonicNs() - sweepAtNs < 0) {
             return;
         }
-        // The second look that finds a directory removes it. That takes half of the time, because an erasure may have
-        // waited for its sweep before.
-        sweepAtNs = clock.monotonicNs() + settings.options(0, 1).eraseWithinMs() / 4 * 1_000_000;
-        Set<Path> old = Set.copyOf(leftOver);
-        leftOver.clear();
+        // The other half of the time is for these looks, and for an erasure that had waited for its sweep before.
+        long keptNs = settings.options(0, 1).eraseWithinMs() / 2 * 1_000_000;
+        long nowNs = clock.monotonicNs();
+        sweepAtNs = nowNs + keptNs / 8;
+        Map<Path, Long> old = Map.copyOf(unusedSinceNs);
+        unusedSinceNs.clear();
         for (int number = 0; number < count; number++) {
             try {
                 // Listed first, so that a server that begins meanwhile keeps its new directory.
@@ -77,10 +78,11 @@ final class ShardDirectories {
                     if (isUsed.test(number, directory)) {
                         continue;
                     }
-                    if (full || old.contains(directory)) {
+                    long sinceNs = old.getOrDefault(directory, nowNs);
+                    if (full || nowNs - sinceNs >= keptNs) {
                         Disk.deleteTree(directory);
                     } else {
-                        leftOver.add(directory);
+                        unusedSinceNs.put(directory, sinceNs);
                     }
                 }
             } catch (IOException e) {

@@ -127,6 +127,10 @@ final class FoldVerticle extends VerticleBase {
                 stream, () -> ArchivedStripes.archived(stream, ports.archives().apply(stream.id()), stripe));
     }
 
+    Future<Position> copiedSeam(LiveStream stream) {
+        return ports.trimmer().copiedSeam(stream.id());
+    }
+
     Future<@Nullable Event> newest(LiveStream stream) {
         return onFold(promise ->
                 promise.complete(ArchivedStripes.newest(ports.archives().apply(stream.id()))));

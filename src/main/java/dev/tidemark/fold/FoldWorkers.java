@@ -114,6 +114,11 @@ public final class FoldWorkers implements Folds, ArchivedState {
     }
 
     @Override
+    public Future<Position> copiedSeam(LiveStream stream) {
+        return of(stream.id()).copiedSeam(stream);
+    }
+
+    @Override
     public Future<List<StoredRequest>> requests(LiveStream stream, int stripe) {
         return of(stream.id()).requests(stream, stripe);
     }

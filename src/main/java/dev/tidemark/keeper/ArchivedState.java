@@ -26,6 +26,11 @@ public interface ArchivedState {
     /** The newest event that the archive has; null if there is none. Any thread. */
     Future<@Nullable Event> newest(LiveStream stream);
 
+    /** A watermark that the archive once had, as a fold has told Redis; {@link Position#ZERO} if none is known. Any thread. */
+    default Future<Position> copiedSeam(LiveStream stream) {
+        return Future.succeededFuture(Position.ZERO);
+    }
+
     /**
      * @param watermark W
      * @param lastOrdinal ordinals up to this one must not be given again; 0 if there are none

@@ -116,7 +116,8 @@ class ConsoleSearchIT {
     }
 
     private static void search(String text) {
-        page.click(".search input");
+        // The field moves while the page loads, so a click might miss it.
+        page.value("document.querySelector('.search input').focus()");
         page.value("document.activeElement.select()");
         page.type(text);
         page.press("Enter");

@@ -171,6 +171,8 @@ final class ErasingClient {
             site.run(5_000);
         }
         if (!isSweeping()) {
+            // The files of an ousted owner stay a little longer than the calm has lasted.
+            site.run(site.processes.size() > 1 ? 5_000 : 0);
             Map<String, String> left = Remains.in(world, site);
             Predicate<Position> isErased = erasedNow();
             events.forEach((id, text) -> world.check(

@@ -22,6 +22,7 @@ import dev.tidemark.group.PendingQuery;
 import dev.tidemark.group.Settle;
 import dev.tidemark.group.Start;
 import dev.tidemark.group.Take;
+import dev.tidemark.group.Taken;
 import dev.tidemark.ingest.ProducerHeaders;
 import dev.tidemark.livelog.FakeLiveLog;
 import io.vertx.core.Future;
@@ -71,6 +72,21 @@ class GroupScriptsTest {
         return s.call(backend -> backend.groups().pending(GROUP, all)).events().stream()
                 .map(PendingPage.Event::id)
                 .toList();
+    }
+
+    @Test
+    void aTakeThatANodeRepeatsHasItsGapAgain() throws Exception {
+        ShardScene.play(Plan.Kind.SERVER, ShardScene.FOLDERS, s -> {
+            s.append("s", "lost");
+            s.loseRedisWithTheOwner();
+            List<Position> ids = begin(s, 1, Map.of());
+            Take take = new Take("w", 9, 1 << 20, 0, List.of(), Take.Mode.PLAIN, 7);
+            for (int tries = 0; tries < 3; tries++) {
+                Taken taken = s.call(backend -> backend.groups().take(GROUP, take));
+                assertEquals(ids, ids(taken.events()));
+                assertEquals(1, taken.gaps().size());
+            }
+        });
     }
 
     private static StripeId journal(ShardScene s) {

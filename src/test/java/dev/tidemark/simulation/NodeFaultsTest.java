@@ -59,7 +59,7 @@ class NodeFaultsTest {
     }
 
     @Test
-    void anOustedOwnerRemovesItsFilesInHalfOfTheTimeForErasing() throws Exception {
+    void anOustedOwnerRemovesItsFilesInTimeForAnEarlierErasure() throws Exception {
         NodeScene.play("erase_within=2m", scene -> {
             Owner old = scene.owner(PLAIN, 0);
             Path files = Disk.entries(old.configuration
@@ -73,7 +73,7 @@ class NodeFaultsTest {
             old.machine.cutsFromTable--;
             scene.world().time.run(5_000);
             assertTrue(Files.exists(files));
-            scene.world().time.run(60_000);
+            scene.world().time.run(75_000);
             assertFalse(Files.exists(files));
         });
     }

@@ -56,6 +56,25 @@ class YoungScriptsTest {
     }
 
     @Test
+    void aDamagedNewestPieceThatIsTrimmedBelowAFenceIsAGap() throws Exception {
+        play(SERVER, "archive.young_bytes=2KiB", s -> {
+            s.create("s", Map.of("live_max_age", "1m"));
+            s.archive("s", "first");
+            Position lost = s.append("s", "the-damaged");
+            s.kill();
+            s.world.time.run(120_000);
+            s.start();
+            s.fold("s");
+            s.awaitTrim("s");
+            s.site.kill(true);
+            Files.delete(s.directory().resolve("acknowledged"));
+            assertTrue(s.site.owner.machine.damageQueue("the-damaged", 0));
+            s.start();
+            s.assertLacks("s", lost, "first");
+        });
+    }
+
+    @Test
     void aDamagedNewestPieceIsFoldedAgain() throws Exception {
         play(SERVER, "archive.young_bytes=2KiB", s -> {
             s.create("s", Map.of());

@@ -64,6 +64,8 @@ public final class StripeOpening {
     private long newestBytes;
     private @Nullable Event last;
     private @Nullable LiveLogState key;
+    /** A watermark up to which entries may have been trimmed; {@link Position#ZERO} if that needn't be known. */
+    private Position trimmed = Position.ZERO;
 
     public final ArchivedState.Archived archived;
     /** The newest entries, oldest first, without a hole; all unfolded ones if {@link #windowed}. */
@@ -209,6 +211,7 @@ public final class StripeOpening {
         Witness witness = mustBeThere ? acknowledged.witness() : Witness.NONE;
         return new LastIdRepair(context, appender, mint, reservation.furthestMs(), witness)
                 .startAbove()
+                .compose(there -> findTrimmed(there).map(there))
                 .compose(there -> newestOrdinal(there).compose(newestOrdinal -> {
                     keyPosition = there.lastGenerated();
                     key = there;
@@ -246,6 +249,19 @@ public final class StripeOpening {
         return appender.fence(context.stripe, isEnough ? end : mint.fenceAfterLoss(reservation.mintFromMs(), through));
     }
 
+    /** A damaged last entry of the shared queue looks like a torn one. If its events are trimmed below a fence, only the copy of W tells. */
+    private Future<?> findTrimmed(LiveLogState there) {
+        boolean matters = context.stream.isYoung()
+                && !isLastKnown()
+                && !reservation.isAllFolded()
+                && there.last().equals(Position.ZERO)
+                && Mint.isFence(there.lastGenerated())
+                && there.lastGenerated().isAfter(archived.watermark());
+        return matters
+                ? context.loop.archive.copiedSeam(context.stream).map(seam -> trimmed = seam)
+                : Future.succeededFuture();
+    }
+
     /** The ordinal of the newest entry in Redis; 0 if there is none, if that isn't ours, or if nothing depends on it. */
     private Future<Long> newestOrdinal(LiveLogState there) {
         boolean matters = stored != null
@@ -280,7 +296,7 @@ public final class StripeOpening {
             // The shared queue notes a loss at the end without an ordinal.
             through = Position.max(through, archived.once());
         }
-        through = Position.max(through, suspected());
+        through = Position.max(through, Position.max(trimmed, suspected()));
         if (stored != null && stored.isPassedOver() && stored.ordinal() > newestOrdinal) {
             through = Position.max(through, stored.through());
         }
