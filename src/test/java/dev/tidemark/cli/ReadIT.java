@@ -277,8 +277,8 @@ class ReadIT {
         assertEquals(0, run.at(server, "streams"), run::err);
         assertEquals("""
                 STREAM        LIVE      ARCHIVED      SIZE  OLDEST  NEWEST  EVENTS/S
-                a/b           1000          2000    1.2 MB      3d     30s       2.5
-                orders        1000          2000    1.2 MB      3d     30s         -
+                a/b          45000          2000    1.2 MB      3d      3h       2.5
+                orders       45000          2000    1.2 MB      3d      3h         -
                 größe            -             -         -       -       -         -
                 """, run.out());
     }
@@ -313,9 +313,9 @@ class ReadIT {
                 .put("stream", name)
                 .put("generation", generation.toString())
                 .put("earliest", generation.idText(new Position(nowMs - 260_000_000, 0)))
-                .put("first_live", generation.idText(new Position(nowMs - 400_000, 0)))
-                .put("tail", generation.idText(new Position(nowMs - 30_000, 0)))
-                .put("live_events", 1_000)
+                .put("first_live", generation.idText(new Position(nowMs - 5 * 3_600_000, 0)))
+                .put("tail", generation.idText(new Position(nowMs - 3 * 3_600_000, 0)))
+                .put("live_events", 45_000)
                 .put("archived_events", 2_000)
                 .put("live_bytes", 500)
                 .put("archive_bytes", 1_234_567)
