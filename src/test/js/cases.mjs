@@ -112,8 +112,10 @@ export async function aTimeoutNamesItsOption({ append, appendMany, settings }, s
   const silent = (_, address, { signal: limit }) => new Promise((resolve, reject) => { limit.onabort = () => reject(limit.reason); });
   const failures = await replacing(globalThis, 'fetch', () => Promise.reject(new DOMException('late', 'TimeoutError')), () => (
     Promise.all([append(stream, 1, options), appendMany([{ stream, data: 1 }], options)].map(failureOf))));
+  // Node's fetch has timers too, which are shorter or have arguments.
+  const hurried = (later, task, ms, ...rest) => later(task, ms >= 10_000 && rest.length === 0 ? 0 : ms, ...rest);
   failures.push(await replacing(globalThis, 'fetch', silent, () => (
-    replacing(globalThis, 'setTimeout', (later, task) => later(task), () => failureOf(settings(stream, options))))));
+    replacing(globalThis, 'setTimeout', hurried, () => failureOf(settings(stream, options))))));
   same(failures.map(failure => failure.message.includes("'deadlineMs'")), [true, true, true]);
 }
 
