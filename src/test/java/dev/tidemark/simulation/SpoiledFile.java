@@ -66,7 +66,9 @@ final class SpoiledFile {
         }
         workAndEnd();
         server.start();
-        events.keySet().forEach(stream -> check(stream, Set.of()));
+        for (String stream : events.keySet()) {
+            checkAfterStart(stream);
+        }
         if (hasTier) {
             site.run(SETTLED_MS);
             server.stop();
@@ -158,6 +160,23 @@ final class SpoiledFile {
         world.bucket.clear();
         world.bucket.putAll(bucket);
         return found;
+    }
+
+    /** A stream that lacks its oldest file gets 503 until the uploader's next beat has looked into the tier. */
+    private void checkAfterStart(String stream) throws IOException {
+        try {
+            check(stream, Set.of());
+        } catch (Problem refused) {
+            world.check(
+                    hasTier
+                            && fault.startsWith("archive/" + stream + "/")
+                            && refused.kind() == Problem.Kind.UNAVAILABLE,
+                    "%s: %s",
+                    fault,
+                    refused.detail());
+            site.run(1_100);
+            check(stream, Set.of());
+        }
     }
 
     /** @param kept events for which no gap will do */
