@@ -269,8 +269,8 @@ public final class KeeperStream implements LiveStream {
         return finish;
     }
 
-    /** Notes the stream's last event. Comes before the snapshot that has the event. */
-    public void finished(Finish last) {
+    /** Notes the stream's last event. Comes before the snapshot that has the event. Null if that is lost. */
+    public void finished(@Nullable Finish last) {
         finish = last;
     }
 

@@ -93,7 +93,8 @@ public final class Lifetimes {
     }
 
     private static long finishesMs(KeeperStream stream, long writableSinceMs) {
-        return stream.finish() != null
+        // The opening may find that a finish is lost.
+        return stream.finish() != null && (stream.isIdle() || stream.snapshot().isOpen())
                 ? Long.MAX_VALUE
                 : after(
                         Math.max(idleSinceMs(stream), writableSinceMs),

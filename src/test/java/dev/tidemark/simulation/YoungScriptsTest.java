@@ -9,6 +9,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import dev.tidemark.event.Finish;
 import dev.tidemark.event.id.Position;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -71,6 +72,20 @@ class YoungScriptsTest {
             assertTrue(s.site.owner.machine.damageQueue("the-damaged", 0));
             s.start();
             s.assertLacks("s", lost, "first");
+        });
+    }
+
+    @Test
+    void aStreamWhoseFinishIsDamagedFinishesAgain() throws Exception {
+        play(SERVER, "archive.young_bytes=2KiB", s -> {
+            s.create("s", Map.of("finish_after_idle", "2s", "live_max_age", "1s"));
+            s.archive("s", "first");
+            s.run(30_000);
+            Position lost = s.kept("s").finish().id();
+            killAndDamage(s, Finish.IDLE, 0);
+            assertTrue(History.liesIn(s.read("s").gaps(), lost));
+            s.run(20_000);
+            assertTrue(s.kept("s").finish().id().isAfter(lost));
         });
     }
 

@@ -334,7 +334,7 @@ public final class StripeKeeper extends StripeOwner {
     private void opened(StripeOpening found) {
         found.noteNewest();
         context.published.liveLogAtOpening = found.liveLog();
-        if (found.finish != null) {
+        if (found.finish != null || found.loss != null) {
             stream.finished(found.finish);
         }
         numbering.open(found);
