@@ -32,7 +32,7 @@ public final class HandOver {
         /** Uploads all folded events. Fails if the tier doesn't answer. */
         Future<Void> upload();
 
-        /** Stops the keepers that have answered every append. True if these were all keepers. */
+        /** Stops the keepers that have answered every append. True if these were all keepers. Fails if the others never will. */
         Future<Boolean> stopKeepersIfQuiet();
 
         void endFoldsAndUploads();
@@ -79,7 +79,9 @@ public final class HandOver {
     }
 
     private Future<Void> releaseWhenQuiet() {
-        return shard.stopKeepersIfQuiet().compose(stopped -> {
+        Future<Boolean> quiet =
+                shard.stopKeepersIfQuiet().recover(ousted -> abandon().compose(left -> Future.failedFuture(ousted)));
+        return quiet.compose(stopped -> {
             if (!stopped) {
                 return shard.pause(QUIET_LOOK_MS).compose(passed -> releaseWhenQuiet());
             }

@@ -580,7 +580,10 @@ public final class Shard {
 
         @Override
         public Future<Boolean> stopKeepersIfQuiet() {
-            return keepers.stopIfQuiet();
+            return keepers.stopIfQuiet()
+                    .compose(quiet -> quiet || !liveLog.isFenced()
+                            ? Future.succeededFuture(quiet)
+                            : Future.failedFuture("another owner has the shard, and appends are in doubt"));
         }
 
         @Override

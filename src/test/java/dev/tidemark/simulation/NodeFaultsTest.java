@@ -16,6 +16,7 @@ import dev.tidemark.event.id.Problem;
 import dev.tidemark.group.GroupId;
 import dev.tidemark.group.Groups;
 import dev.tidemark.group.Start;
+import dev.tidemark.livelog.FakeLiveLog;
 import dev.tidemark.read.View;
 import dev.tidemark.server.config.ConfigurationKey;
 import dev.tidemark.tier.FormatMark;
@@ -75,6 +76,26 @@ class NodeFaultsTest {
             assertTrue(Files.exists(files));
             scene.world().time.run(75_000);
             assertFalse(Files.exists(files));
+        });
+    }
+
+    @Test
+    void aNodeStopsAlthoughItIsOustedWhileItsHandOverWaitsForAnAppend() throws Exception {
+        NodeScene.play(scene -> {
+            History stream = scene.create(PLAIN);
+            int shard = scene.site().shardOf(PLAIN.stream, 0);
+            Owner old = scene.connectTo(PLAIN, 0);
+            scene.site().trouble(30_000);
+            scene.keys(PLAIN, 0).holdReplies(FakeLiveLog.Command.APPEND, FakeLiveLog.Command.FENCE);
+            var unused = scene.writers().appendTo(stream, 0, 1);
+            Map<Integer, ?> served = old.backend().spreading().served();
+            Future<?> stop = old.stop();
+            scene.runUntil("the hand-over begins", () -> !served.containsKey(shard));
+            old.machine.cutsFromTable++;
+            scene.world().time.run(10_000);
+            old.machine.cutsFromTable--;
+            scene.keys(PLAIN, 0).deliver();
+            assertTrue(scene.world().time.runUntil(stop::isComplete, 60_000));
         });
     }
 
