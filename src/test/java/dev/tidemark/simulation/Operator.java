@@ -194,6 +194,8 @@ record Operator(World world, Site site, Model model) implements ClusterAdmin.Pee
         traffic.run();
         site.awaitResponses();
         site.killAll();
+        // Commands that are under way reach the old Redis.
+        world.time.run(1_000);
         world.note("a restore");
         MemoryStore tier = new MemoryStore();
         var unused = new ClusterRestore(
