@@ -18,6 +18,7 @@ import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
 import java.util.concurrent.Callable;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
@@ -116,10 +117,17 @@ class MemoryBudgetIT {
     void pagesThatGroupsReadAheadGiveWay() throws Exception {
         server.fill("ahead", 6, n -> n == 0 ? 10 : 900_000);
         server.groups("ahead", 400, "{}");
-        List<List<Integer>> takes = SmallHeap.together(
-                400,
-                i -> patiently(client ->
-                        client.post("/v1/streams/ahead/groups/g" + i + "/take", "{\"consumer\":\"c\",\"max\":1}")));
+        List<List<Integer>> takes = SmallHeap.together(400, i -> {
+            String group = "/v1/streams/ahead/groups/g" + i;
+            AtomicBoolean hasTried = new AtomicBoolean();
+            return patiently(client -> {
+                if (hasTried.getAndSet(true)) {
+                    // A take that ends with 503 may still hold its event.
+                    var unused = client.post(group + "/leave", "{\"consumer\":\"c\"}");
+                }
+                return client.post(group + "/take", "{\"consumer\":\"c\",\"max\":1}");
+            });
+        });
         assertEquals(Collections.nCopies(400, List.of(0)), takes);
     }
 

@@ -89,6 +89,25 @@ class GroupScriptsTest {
         });
     }
 
+    @Test
+    void takesWithOneTicketGetPastAGapThatNoEventFollows() throws Exception {
+        ShardScene.play(Plan.Kind.SERVER, ShardScene.FOLDERS, s -> {
+            s.append("s", "lost");
+            s.loseRedisWithTheOwner();
+            s.run(20_000);
+            s.call(backend -> backend.groups().put(GROUP, Start.EARLIEST, Map.of(), Groups.Existing.KEEP));
+            Take take = new Take("w", 9, 1 << 20, 0, List.of(), Take.Mode.PLAIN, 7);
+            assertEquals(
+                    List.of(1, 1, 1, 0, 0),
+                    IntStream.range(0, 5)
+                            .mapToObj(
+                                    tries -> s.call(backend -> backend.groups().take(GROUP, take))
+                                            .gaps()
+                                            .size())
+                            .toList());
+        });
+    }
+
     private static StripeId journal(ShardScene s) {
         return s.world.redis.image().keys().keySet().stream()
                 .filter(key -> key.stream().name().isJournal())

@@ -47,9 +47,6 @@ final class Takes {
     /** Heap of a take that waits, roughly. */
     private static final int WAITING_BYTES = 1 << 10;
 
-    /** Most takes whose gaps are remembered. */
-    private static final int TOLD_MAX = 8;
-
     private static final class Waiting {
         final Take take;
         final Lease handed;
@@ -116,8 +113,7 @@ final class Takes {
     /** Pending events that were found gone, for the next answer. */
     private final List<Gap> untold = new ArrayList<>();
 
-    /** The gaps of the last takes that had any, by ticket. No client has seen those of a withdrawn take. */
-    private final Map<Long, List<Gap>> told = new LinkedHashMap<>();
+    private final ToldGaps told = new ToldGaps();
 
     /** The failure of the last read, which holds until {@link #ask} rises above {@code failedAsk}. */
     private @Nullable Throwable failure;
@@ -159,7 +155,7 @@ final class Takes {
         verbs.admit(take.consumer());
         if (verbs.meet(take.consumer()).hasTicket(take.ticket())
                 || waiting.containsKey(take.ticket())
-                || told.containsKey(take.ticket())) {
+                || told.has(take.ticket())) {
             withdraw(take.consumer(), take.ticket());
         }
         if (!take.ack().isEmpty()) {
@@ -195,7 +191,7 @@ final class Takes {
             answer(left, handout(left), false);
         }
         verbs.withdraw(consumer, ticket);
-        untold.addAll(0, Objects.requireNonNullElse(told.remove(ticket), List.of()));
+        untold.addAll(0, told.withdraw(ticket));
     }
 
     /** Ends the waiting takes of a consumer. */
@@ -447,12 +443,7 @@ final class Takes {
         next.cancelTimer.run();
         Taken taken = handout.answer(ledger.source, more);
         next.handed.hold(Pinned.bytes(taken.events()));
-        if (!taken.gaps().isEmpty()) {
-            told.put(next.take.ticket(), taken.gaps());
-            if (told.size() > TOLD_MAX) {
-                told.remove(told.keySet().iterator().next());
-            }
-        }
+        told.add(next.take.ticket(), taken.gaps());
         ledger.answer(taken).onComplete(next.answer);
     }
 
