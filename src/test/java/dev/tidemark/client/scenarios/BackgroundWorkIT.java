@@ -122,7 +122,8 @@ class BackgroundWorkIT {
         expected.put(prefix + "finished", "12F");
         client.producer(prefix + "deleted").append(events);
         Waiting.await().until(() -> site.api().delete(prefix + "deleted").status() != 503);
-        expected.put(prefix + "deleted", "12|1?D");
+        // A source that opens too slowly gets a notice for an unknown rest. After a kill, its events may follow that.
+        expected.put(prefix + "deleted", "D*12D*|1?D+");
     }
 
     /** @param expected a pattern for each source */
