@@ -1,7 +1,9 @@
 package dev.tidemark.simulation;
 
+import static org.junit.jupiter.api.Assertions.assertAll;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
+import static org.junit.jupiter.api.Assertions.fail;
 
 import dev.tidemark.archive.Archive;
 import dev.tidemark.support.Seed;
@@ -11,6 +13,7 @@ import java.util.List;
 import java.util.Set;
 import java.util.TreeSet;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.function.Executable;
 
 /** {@code -Dtidemark.seeds=N} runs more seeds. {@code -Dtidemark.seed=N -Dtidemark.trace=true} shows one. */
 class ShardSimulationTest {
@@ -49,13 +52,16 @@ class ShardSimulationTest {
                 "postponed jobs",
                 "gaps that were read again",
                 "gaps: LOST"));
+        List<Executable> failures = new ArrayList<>();
         for (long seed : seeds) {
             Seeds.Result result = Seeds.run(seed);
+            System.out.println(result);
             if (result.failure() != null) {
-                throw new AssertionError("-Dtidemark.seed=" + seed + ": " + result.failure(), result.failure());
+                failures.add(() -> fail("-Dtidemark.seed=" + seed + ": " + result.failure(), result.failure()));
             }
             unmet.removeAll(result.counts().keySet());
         }
+        assertAll(failures);
         assertTrue(seeds.length < SEEDS || unmet.isEmpty(), "no seed has met " + unmet);
     }
 
