@@ -161,6 +161,11 @@ public final class StreamDirectory implements Streams {
         if (stream == null || !stream.settings().isCollection()) {
             return null;
         }
+        Problem doubt = doubtOfOwner();
+        if (doubt != null) {
+            // The read that follows may reach the next owner, whose sources have newer events.
+            return Future.succeededFuture(Collected.unknown(doubt.detail()));
+        }
         Copying collections = copying;
         return collections == null
                 ? Future.succeededFuture(Collected.unknown(""))

@@ -209,7 +209,9 @@ public final class LocalReads implements ShardReads {
     @Override
     public Future<List<String>> names(List<String> prefixes, String after, int limit) {
         List<String> names = streams.names(prefixes, after, limit);
-        Problem doubt = names.isEmpty() ? streams.doubtOfOwner() : null;
+        // Any other list may lack a stream that the next owner has created.
+        boolean isExactMatch = limit == 1 && names.equals(prefixes);
+        Problem doubt = isExactMatch ? null : streams.doubtOfOwner();
         return doubt == null ? Future.succeededFuture(names) : Future.failedFuture(doubt);
     }
 
