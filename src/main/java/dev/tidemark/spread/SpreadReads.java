@@ -31,6 +31,8 @@ public final class SpreadReads implements Reads, FoldRequests {
     /** Longest wait for the members' seams. A list of streams must not wait long for one of them. */
     private static final long SEAM_MS = 1_000;
 
+    private static final Collected SILENT = Collected.unknown("a shard doesn't respond");
+
     private final SpreadMap map;
     private final Reads whole;
     private final FoldRequests folds;
@@ -116,13 +118,20 @@ public final class SpreadReads implements Reads, FoldRequests {
         if (known == null || !known.collects()) {
             return whole.collected(name, waitMs);
         }
-        SpreadStream stream = map.stream(known);
-        Collected silent = Collected.unknown("a shard doesn't respond");
+        // The name may have another stream by now. A request for its seam reveals whether that one is spread.
+        return map.either(name, () -> whole.seam(name).map(Collected.WHOLE), stream -> collected(stream, waitMs))
+                .otherwise(SILENT);
+    }
+
+    private static Future<Collected> collected(SpreadStream stream, long waitMs) {
+        if (!stream.spread.collects()) {
+            return Future.succeededFuture(Collected.WHOLE);
+        }
         return stream.askAll(
                         waitMs + SEAM_MS,
-                        member -> stream.call(member, ShardReads.class, (calls, id) -> calls.collected(name, waitMs)))
-                .map(all -> all.stream().map(one -> one.orElse(silent)).reduce(Collected.WHOLE, Collected::and))
-                .otherwise(silent);
+                        member -> stream.call(
+                                member, ShardReads.class, (calls, id) -> calls.collected(id.name(), waitMs)))
+                .map(all -> all.stream().map(one -> one.orElse(SILENT)).reduce(Collected.WHOLE, Collected::and));
     }
 
     @Override
