@@ -2,14 +2,19 @@ package dev.tidemark.erase;
 
 import dev.tidemark.event.Erasure;
 import dev.tidemark.event.id.Position;
+import dev.tidemark.event.id.StreamId;
+import dev.tidemark.event.settings.Membership;
 import dev.tidemark.keeper.KeeperStream;
 import dev.tidemark.read.Seam;
 import io.vertx.core.Future;
+import java.util.Collections;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.WeakHashMap;
 import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.Function;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -21,11 +26,20 @@ public final class Aging {
     /** Each with the time before which it had no event at the last look. Guarded by itself. */
     private final Map<KeeperStream, Long> watched = new LinkedHashMap<>();
 
+    /** The horizon that each member has reported to its head, or is reporting. */
+    private final Map<KeeperStream, Position> reported = Collections.synchronizedMap(new WeakHashMap<>());
+
+    private volatile Function<StreamId, Future<Void>> heads = id -> Future.failedFuture("the shard isn't served yet");
     private volatile String warning = "";
 
     public Aging(ErasePorts ports, Hiding hiding) {
         this.ports = ports;
         this.hiding = hiding;
+    }
+
+    /** @param heads calls {@link EraseCalls#erased} at the head of a spread stream */
+    public void reportTo(Function<StreamId, Future<Void>> heads) {
+        this.heads = heads;
     }
 
     /** Tells of a stream that has woken, or has another record or archive. Any thread. */
@@ -60,11 +74,15 @@ public final class Aging {
             due.forEach(stream -> watched.put(stream, stream.settings().agedBeforeMs(nowMs) + 1));
         }
         AtomicReference<String> trouble = new AtomicReference<>("");
-        return InTurns.run(ports, due, stream -> look(stream, nowMs), (stream, failure) -> {
-                    trouble.set(
-                            "old events of stream '" + stream.name() + "' can't be erased: " + failure.getMessage());
-                    changed(stream);
-                })
+        return InTurns.run(
+                        ports,
+                        due,
+                        stream -> look(stream, nowMs).onComplete(looked -> report(stream)),
+                        (stream, failure) -> {
+                            trouble.set("old events of stream '" + stream.name() + "' can't be erased: "
+                                    + failure.getMessage());
+                            changed(stream);
+                        })
                 .onComplete(ended -> {
                     String found = Objects.requireNonNull(trouble.get());
                     if (warning.isEmpty() && !found.isEmpty()) {
@@ -92,6 +110,21 @@ public final class Aging {
                     ? hiding.eraseThrough(stream.id(), Position.min(Position.before(beforeMs), seam.frontier()))
                     : Future.<Void>succeededFuture();
         });
+    }
+
+    /** Groups run at the head, which may have nothing to erase itself. No beat waits for a head, and the next one repeats a failed report. */
+    private void report(KeeperStream stream) {
+        Membership member = stream.membership();
+        Position horizon = stream.erasure().through();
+        if (member == null || member.isHead() || horizon.equals(Position.ZERO)) {
+            return;
+        }
+        if (!horizon.equals(reported.put(stream, horizon))) {
+            heads.apply(stream.id()).onFailure(failure -> {
+                reported.remove(stream, horizon);
+                changed(stream);
+            });
+        }
     }
 
     /** Empty if the last beat has gone well. Any thread. */

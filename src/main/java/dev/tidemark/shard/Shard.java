@@ -38,6 +38,7 @@ import dev.tidemark.read.StreamReads;
 import dev.tidemark.read.audit.Audits;
 import dev.tidemark.remote.LocalReads;
 import dev.tidemark.remote.ShardReads;
+import dev.tidemark.remote.Shards;
 import dev.tidemark.retention.LifeRound;
 import dev.tidemark.retention.MemoryPressure;
 import dev.tidemark.retention.RetentionVerticle;
@@ -457,6 +458,9 @@ public final class Shard {
      */
     public InCluster serve(int number, SpreadPorts cluster, Reads ofNode, Health health) {
         journals.ofNode = ofNode;
+        aging.reportTo(id -> cluster.shards()
+                .at(Shards.home(id.name(), options.shards()), EraseCalls.class)
+                .erased(id));
         MemberDirectory directory = new MemberDirectory(streams, liveLog::isTaken, ids.ids, clock);
         MemberShard members = MemberShard.start(number, directory, reads, this::foldNow, cluster, steps::areStopping);
         SpreadPruning pruning = new SpreadPruning(cluster);
