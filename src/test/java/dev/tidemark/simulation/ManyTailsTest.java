@@ -38,7 +38,7 @@ class ManyTailsTest {
         return page.result();
     }
 
-    private static TailEntry entry(Owner via, String name, String cursor) {
+    static TailEntry entry(Owner via, String name, String cursor) {
         return page(via, List.of(name), Map.of(new StreamName(name), cursor)).get(0);
     }
 
