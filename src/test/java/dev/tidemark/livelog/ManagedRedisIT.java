@@ -7,7 +7,6 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.tidemark.livelog.process.RedisBinary;
 import dev.tidemark.livelog.redis.RedisAddress;
-import dev.tidemark.livelog.redis.RedisSettings;
 import dev.tidemark.support.Waiting;
 import dev.tidemark.support.build.Program;
 import dev.tidemark.support.build.TestJvms;
@@ -24,7 +23,7 @@ import org.junit.jupiter.api.io.TempDir;
 /** A Redis as providers run it: with few rights, and behind TLS. */
 final class ManagedRedisIT {
     private static List<String> warnings(String url) {
-        try (RealLiveLog real = new RealLiveLog(RedisSettings.of(RedisAddress.parse(url)))) {
+        try (RealLiveLog real = new RealLiveLog(RealLiveLog.patient(RedisAddress.parse(url)))) {
             return await(real.log().open(false)).warnings();
         }
     }
@@ -59,7 +58,7 @@ final class ManagedRedisIT {
     @Test
     void largeHashesAreReadInPagesOrWholeWithoutThatRight() {
         try (RedisProcess redis = RedisProcess.start();
-                RealLiveLog real = new RealLiveLog(RedisSettings.of(redis.address()))) {
+                RealLiveLog real = new RealLiveLog(RealLiveLog.patient(redis.address()))) {
             await(real.log().open(false));
             redis.ask("EVAL", "for i = 1, 5000 do redis.call('HSET', KEYS[1], i, -i) end", "1", "tidemark:ends");
             Map<String, String> ends =

@@ -2,9 +2,11 @@ package dev.tidemark.livelog;
 
 import com.google.errorprone.annotations.CanIgnoreReturnValue;
 import dev.tidemark.livelog.redis.PrefixOwner;
+import dev.tidemark.livelog.redis.RedisAddress;
 import dev.tidemark.livelog.redis.RedisLiveLog;
 import dev.tidemark.livelog.redis.RedisSettings;
 import dev.tidemark.runtime.Clock;
+import dev.tidemark.support.Waiting;
 import io.vertx.core.Context;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
@@ -30,6 +32,12 @@ public final class RealLiveLog implements AutoCloseable {
 
     RealLiveLog(RedisSettings settings, PrefixOwner owner, Clock clock) {
         log = new RedisLiveLog(vertx, settings, owner, clock);
+    }
+
+    /** Settings for a test that isn't about timeouts. On a busy machine, a JVM's first connection outlasts the default ones. */
+    public static RedisSettings patient(RedisAddress address) {
+        int ms = Math.toIntExact(Waiting.DEADLINE_S * 1_000L);
+        return RedisSettings.of(address).withTimeouts(ms, ms, ms);
     }
 
     public RedisLiveLog log() {

@@ -52,7 +52,7 @@ final class RedisAnswersIT {
     @BeforeEach
     void start() {
         redis = RedisProcess.start("--lua-time-limit", "50");
-        real = new RealLiveLog(RedisSettings.of(redis.address()).withInFlight(COMMANDS_MAX, 8 << 20));
+        real = new RealLiveLog(RealLiveLog.patient(redis.address()).withInFlight(COMMANDS_MAX, 8 << 20));
         appender = real.appender();
         await(real.onLoop(() -> appender.create(stripe)));
     }

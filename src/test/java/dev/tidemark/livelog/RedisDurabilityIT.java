@@ -16,7 +16,6 @@ import dev.tidemark.event.id.StreamId;
 import dev.tidemark.event.id.StreamName;
 import dev.tidemark.event.id.StripeId;
 import dev.tidemark.livelog.LiveLogException.Kind;
-import dev.tidemark.livelog.redis.RedisSettings;
 import dev.tidemark.support.Seed;
 import dev.tidemark.support.build.TestJvms;
 import io.vertx.core.Future;
@@ -49,7 +48,7 @@ final class RedisDurabilityIT {
         long acknowledged = 0;
         for (int round = 0; round < 5; round++) {
             RedisProcess redis = RedisProcess.start(directory, port);
-            try (RealLiveLog real = new RealLiveLog(RedisSettings.of(redis.address()))) {
+            try (RealLiveLog real = new RealLiveLog(RealLiveLog.patient(redis.address()))) {
                 StripeAppender appender = real.appender();
                 await(real.onLoop(() -> appender.create(stripe)));
                 LiveLogState state = await(real.log().state(stripe));
@@ -118,7 +117,7 @@ final class RedisDurabilityIT {
         int port = TestJvms.freePort();
         StripeId empty = new StripeId(stripe.stream(), 1);
         try (RedisProcess redis = RedisProcess.start(directory, port);
-                RealLiveLog real = new RealLiveLog(RedisSettings.of(redis.address()))) {
+                RealLiveLog real = new RealLiveLog(RealLiveLog.patient(redis.address()))) {
             StripeAppender appender = real.appender();
             await(real.onLoop(() -> appender.create(stripe)));
             await(real.onLoop(() -> appender.create(empty)));
@@ -129,7 +128,7 @@ final class RedisDurabilityIT {
             await(real.onLoop(() -> appender.fence(empty, at(60))));
         }
         try (RedisProcess redis = RedisProcess.start(directory, port);
-                RealLiveLog real = new RealLiveLog(RedisSettings.of(redis.address()))) {
+                RealLiveLog real = new RealLiveLog(RealLiveLog.patient(redis.address()))) {
             assertEquals(at(50), await(real.log().state(stripe)).lastGenerated());
             assertEquals(at(60), await(real.log().state(empty)).lastGenerated());
             assertTrue(await(real.log().state(empty)).exists());

@@ -50,7 +50,7 @@ final class RedisOwnershipIT {
     @Tag("R31")
     void aSecondDataDirectoryIsRefusedNamingBothUntilItTakesThePrefix() {
         try (RedisProcess redis = RedisProcess.start()) {
-            RedisSettings settings = RedisSettings.of(redis.address());
+            RedisSettings settings = RealLiveLog.patient(redis.address());
             RedisFacts first = open(settings, RealLiveLog.OWNER, false);
             assertTrue(first.runId().matches("[0-9a-f]{40}"), first.runId());
             assertOwner("test0001 [0-9a-f]{16}/\\d+/- /data/of/the/test", redis);
@@ -67,7 +67,7 @@ final class RedisOwnershipIT {
     @Test
     void aCopyOfARunningDataDirectoryIsRefusedAndWhoeverLosesThePrefixNeverGoesOn() {
         try (RedisProcess redis = RedisProcess.start()) {
-            RedisSettings settings = RedisSettings.of(redis.address());
+            RedisSettings settings = RealLiveLog.patient(redis.address());
             RealLiveLog first = new RealLiveLog(settings, new PrefixOwner("test0001", "/data/of/the/first", 0));
             RedisFacts facts = await(first.log().open(false));
             assertEquals(facts.runId(), await(first.log().facts()).runId());
@@ -89,7 +89,7 @@ final class RedisOwnershipIT {
         PrefixOwner predecessor = new PrefixOwner("test0001", "/data/of/the/test", 0);
         PrefixOwner successor = new PrefixOwner("test0001", "/data/of/the/test", 0);
         try (RedisProcess redis = RedisProcess.start();
-                RealLiveLog real = new RealLiveLog(RedisSettings.of(redis.address()))) {
+                RealLiveLog real = new RealLiveLog(RealLiveLog.patient(redis.address()))) {
             connect(real, redis, successor);
             String claimed = String.join("", redis.ask("GET", "tidemark:owner"));
             assertTrue(claimed.contains("/1/"), claimed);
@@ -102,7 +102,7 @@ final class RedisOwnershipIT {
     }
 
     private static void connect(RealLiveLog real, RedisProcess redis, PrefixOwner owner) {
-        RedisSettings settings = RedisSettings.of(redis.address());
+        RedisSettings settings = RealLiveLog.patient(redis.address());
         await(real.onLoop(() -> RedisLink.connect(real.vertx(), settings, 5_000, Clock.system(), () -> {})
                 .compose(link -> owner.check(link))));
     }
@@ -111,7 +111,7 @@ final class RedisOwnershipIT {
     void anOwnerThatWasChosenCountsAsReplacedWhileItHearsNothing() {
         try (RedisProcess redis = RedisProcess.start();
                 RealLiveLog chosen =
-                        new RealLiveLog(RedisSettings.of(redis.address()), new PrefixOwner("shard", "/data", 1))) {
+                        new RealLiveLog(RealLiveLog.patient(redis.address()), new PrefixOwner("shard", "/data", 1))) {
             await(chosen.log().open(true));
             assertFalse(chosen.log().isTaken());
             redis.close();
@@ -131,7 +131,7 @@ final class RedisOwnershipIT {
     @Tag("R10")
     void aRedisThatEvictsIsRefusedUnlessAllowed() {
         try (RedisProcess redis = RedisProcess.start("--maxmemory-policy", "allkeys-lru", "--maxmemory", "100mb")) {
-            RedisSettings settings = RedisSettings.of(redis.address());
+            RedisSettings settings = RealLiveLog.patient(redis.address());
             assertTrue(refusal(settings, OTHER).contains("redis.allow_eviction"));
             assertEquals(List.of(), redis.ask("GET", "tidemark:owner"));
             RedisFacts facts = open(settings.withAllowed(false, true), OTHER, false);
@@ -145,7 +145,7 @@ final class RedisOwnershipIT {
     @Test
     void aRedisWithoutAppendOnlyFileIsRefusedUnlessAllowed() {
         try (RedisProcess redis = RedisProcess.start("--appendonly", "no")) {
-            RedisSettings settings = RedisSettings.of(redis.address());
+            RedisSettings settings = RealLiveLog.patient(redis.address());
             assertTrue(refusal(settings, OTHER).contains("redis.allow_volatile"));
             assertEquals(
                     false, open(settings.withAllowed(true, false), OTHER, false).aof());
@@ -155,7 +155,7 @@ final class RedisOwnershipIT {
     @Test
     void aRedisThatForbidsConfigIsTakenWithAWarning() {
         try (RedisProcess redis = RedisProcess.start("--rename-command", "CONFIG", "")) {
-            RedisFacts facts = open(RedisSettings.of(redis.address()), OTHER, false);
+            RedisFacts facts = open(RealLiveLog.patient(redis.address()), OTHER, false);
             assertEquals(RedisFacts.UNKNOWN, facts.appendfsync());
             assertEquals(1, facts.warnings().size());
         }
@@ -165,15 +165,15 @@ final class RedisOwnershipIT {
     @Tag("R40")
     void logInsAreCheckedAndNeverShown() {
         try (RedisProcess redis = RedisProcess.start("--requirepass", "geheim")) {
-            String without = refusal(RedisSettings.of(redis.address()), OTHER);
+            String without = refusal(RealLiveLog.patient(redis.address()), OTHER);
             assertTrue(without.contains("NOAUTH"), without);
             RedisAddress wrong = RedisAddress.parse("redis://:falsch@127.0.0.1:" + redis.port());
-            String refused = refusal(RedisSettings.of(wrong), OTHER);
+            String refused = refusal(RealLiveLog.patient(wrong), OTHER);
             assertTrue(refused.contains("WRONGPASS") && !refused.contains("falsch"), refused);
             RedisAddress right = RedisAddress.parse("redis://:geheim@127.0.0.1:" + redis.port() + "/4");
-            open(RedisSettings.of(right), OTHER, false);
+            open(RealLiveLog.patient(right), OTHER, false);
             RedisAddress byUser = RedisAddress.parse("redis://default:geheim@127.0.0.1:" + redis.port());
-            open(RedisSettings.of(byUser), OTHER, false);
+            open(RealLiveLog.patient(byUser), OTHER, false);
         }
     }
 
@@ -181,8 +181,8 @@ final class RedisOwnershipIT {
     void databasesAreSeparate() {
         try (RedisProcess redis = RedisProcess.start()) {
             RedisAddress third = RedisAddress.parse("redis://127.0.0.1:" + redis.port() + "/3");
-            open(RedisSettings.of(third), OTHER, false);
-            open(RedisSettings.of(redis.address()), RealLiveLog.OWNER, false);
+            open(RealLiveLog.patient(third), OTHER, false);
+            open(RealLiveLog.patient(redis.address()), RealLiveLog.OWNER, false);
             assertOwner("test0001 [0-9a-f]{16}/\\d+/- /data/of/the/test", redis);
         }
     }
@@ -190,7 +190,7 @@ final class RedisOwnershipIT {
     @Test
     void aRedisThatIsNotThereIsReportedQuickly() throws java.io.IOException {
         RedisAddress nowhere = RedisAddress.parse("redis://127.0.0.1:" + TestJvms.freePort());
-        RealLiveLog real = new RealLiveLog(RedisSettings.of(nowhere));
+        RealLiveLog real = new RealLiveLog(RealLiveLog.patient(nowhere));
         LiveLogException refused =
                 assertThrows(LiveLogException.class, () -> await(real.log().open(false)));
         assertEquals(Kind.NOT_SENT, refused.kind());

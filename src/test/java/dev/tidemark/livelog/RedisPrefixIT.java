@@ -1,7 +1,6 @@
 package dev.tidemark.livelog;
 
 import dev.tidemark.livelog.redis.PrefixOwner;
-import dev.tidemark.livelog.redis.RedisSettings;
 import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.AfterEach;
@@ -13,7 +12,7 @@ final class RedisPrefixIT extends PrefixContract {
     @Override
     LiveLog owner(long epoch) {
         RealLiveLog next =
-                new RealLiveLog(RedisSettings.of(redis.address()), new PrefixOwner("shard", "node " + epoch, epoch));
+                new RealLiveLog(RealLiveLog.patient(redis.address()), new PrefixOwner("shard", "node " + epoch, epoch));
         owners.add(next);
         return next.log();
     }

@@ -13,7 +13,6 @@ import dev.tidemark.event.id.StreamId;
 import dev.tidemark.event.id.StreamName;
 import dev.tidemark.event.id.StripeId;
 import dev.tidemark.livelog.redis.RedisAddress;
-import dev.tidemark.livelog.redis.RedisSettings;
 import dev.tidemark.support.Waiting;
 import dev.tidemark.support.build.Program;
 import dev.tidemark.support.build.SkippedTests;
@@ -30,7 +29,7 @@ final class RedisTransportsIT {
     private final StripeId stripe = new StripeId(new StreamId(new StreamName("t"), new Generation(3)), 0);
 
     private void appendAndRead(RedisAddress address) {
-        try (RealLiveLog real = new RealLiveLog(RedisSettings.of(address))) {
+        try (RealLiveLog real = new RealLiveLog(RealLiveLog.patient(address))) {
             await(real.log().open(false));
             StripeAppender appender = real.appender();
             await(real.onLoop(() -> appender.create(stripe)));
@@ -101,7 +100,7 @@ final class RedisTransportsIT {
                 "no")) {
             appendAndRead(RedisAddress.parse("rediss://localhost:" + port + "?ca=" + cert.replace("/", "%2F")));
             try (RealLiveLog untrusting =
-                    new RealLiveLog(RedisSettings.of(RedisAddress.parse("rediss://localhost:" + port)))) {
+                    new RealLiveLog(RealLiveLog.patient(RedisAddress.parse("rediss://localhost:" + port)))) {
                 LiveLogException refused = assertThrows(
                         LiveLogException.class, () -> await(untrusting.log().open(false)));
                 assertEquals(LiveLogException.Kind.NOT_SENT, refused.kind());

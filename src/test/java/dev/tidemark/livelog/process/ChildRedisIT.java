@@ -11,7 +11,6 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import dev.tidemark.livelog.RealLiveLog;
 import dev.tidemark.livelog.RedisProcess;
 import dev.tidemark.livelog.redis.RedisFacts;
-import dev.tidemark.livelog.redis.RedisSettings;
 import dev.tidemark.runtime.Clock;
 import dev.tidemark.support.Imitated;
 import dev.tidemark.support.build.TestJvms;
@@ -105,7 +104,7 @@ final class ChildRedisIT {
         assertEquals(List.of("port", "0"), ask(child, "CONFIG", "GET", "port"));
         assertEquals(List.of("save", ""), ask(child, "CONFIG", "GET", "save"));
         assertTrue(Files.size(data.resolve("redis/redis.log")) > 0);
-        RealLiveLog real = new RealLiveLog(RedisSettings.of(child.address()));
+        RealLiveLog real = new RealLiveLog(RealLiveLog.patient(child.address()));
         RedisFacts facts = await(real.log().open(false));
         assertTrue(facts.syncsAlways());
         assertEquals(List.of(), facts.warnings());

@@ -42,7 +42,7 @@ final class JoinedWritesIT {
     void commandsOfOneTurnOfTheEventLoopLeaveInFewWritesAndInOrder() throws IOException {
         try (RedisProcess redis = RedisProcess.start();
                 RealLiveLog real =
-                        new RealLiveLog(RedisSettings.of(RedisAddress.parse("redis://127.0.0.1:" + redis.port())))) {
+                        new RealLiveLog(RealLiveLog.patient(RedisAddress.parse("redis://127.0.0.1:" + redis.port())))) {
             StripeAppender appender = real.appender();
             await(real.onLoop(() -> appender.create(stripe)));
             Redis client = Redis.createClient(real.vertx(), "redis://127.0.0.1:" + redis.port());

@@ -37,7 +37,7 @@ final class RedisLiveLogIT extends PackContract {
     @BeforeAll
     public static void start() {
         redis = RedisProcess.start();
-        real = new RealLiveLog(RedisSettings.of(redis.address()));
+        real = new RealLiveLog(RealLiveLog.patient(redis.address()));
     }
 
     @AfterAll
