@@ -6,7 +6,7 @@ import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
-/** Compares an output with the one that a page shows, apart from ids, times and the width of columns. */
+/** Compares an output with the one that a page shows, apart from ids, times, the progress of a slow restore and the width of columns. */
 final class ShownOutput {
     private ShownOutput() {}
 
@@ -20,7 +20,8 @@ final class ShownOutput {
     }
 
     private static String general(String output) {
-        return output.replaceAll("\\bEVT\\w{11}\\b", "<id>")
+        return output.replaceAll("(?m)^tidemark: .*\\d+ of \\d+ streams are (read|restored, .*)\n", "")
+                .replaceAll("\\bEVT\\w{11}\\b", "<id>")
                 .replaceAll("\"cursor\":\"\\w+\"", "<cursor>")
                 .replaceAll("\\bworker-\\p{XDigit}+", "<consumer>")
                 .replaceAll("\\b\\d{13}\\b", "<time>")
