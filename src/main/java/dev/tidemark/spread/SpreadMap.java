@@ -34,6 +34,8 @@ public final class SpreadMap {
     private final IntFunction<@Nullable LocalMembers> here;
     private final Map<StreamName, Spread> hints = new ConcurrentHashMap<>();
     private final Map<StreamName, Future<Void>> searches = new ConcurrentHashMap<>();
+    /** The collections that were read here. Their readers must still wait for copies when a hint is dropped, or the head has left. */
+    private final Map<StreamName, Spread> collections = new ConcurrentHashMap<>();
 
     /** @param here gives a shard that this node serves; null for others */
     public SpreadMap(SpreadPorts ports, IntFunction<@Nullable LocalMembers> here) {
@@ -61,6 +63,21 @@ public final class SpreadMap {
         }
         LiveStream head = member(name, 0);
         return head == null || !Objects.requireNonNull(head.membership()).isLive() ? null : Spread.of(head);
+    }
+
+    /** The collection that had the name when this node last looked; null if there was none. */
+    @Nullable
+    Spread collection(StreamName name) {
+        Spread known = known(name);
+        if (known == null) {
+            return collections.get(name);
+        }
+        return known.collects() ? known : null;
+    }
+
+    /** Notes that another kind of stream has a collection's name now. */
+    void replaced(Spread collection) {
+        collections.remove(collection.name(), collection);
     }
 
     public void learn(Spread spread) {
@@ -115,6 +132,11 @@ public final class SpreadMap {
     }
 
     SpreadStream stream(Spread spread) {
+        if (spread.collects()) {
+            collections.put(spread.name(), spread);
+            // A hint of an earlier stream would hide the collection once its head has left this node.
+            hints.computeIfPresent(spread.name(), (name, hint) -> hint.collects() ? hint : null);
+        }
         return new SpreadStream(spread, ports, () -> hints.remove(spread.name(), spread));
     }
 

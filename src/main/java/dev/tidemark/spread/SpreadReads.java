@@ -114,19 +114,26 @@ public final class SpreadReads implements Reads, FoldRequests {
 
     @Override
     public @Nullable Future<Collected> collected(StreamName name, long waitMs) {
-        Spread known = map.known(name);
-        if (known == null || !known.collects()) {
+        Spread known = map.collection(name);
+        if (known == null) {
             return whole.collected(name, waitMs);
         }
         // The name may have another stream by now. A request for its seam reveals whether that one is spread.
-        return map.either(name, () -> whole.seam(name).map(Collected.WHOLE), stream -> collected(stream, waitMs))
+        return map.either(
+                        name,
+                        () -> whole.seam(name).map(seam -> replaced(known)),
+                        stream -> stream.spread.collects()
+                                ? collected(stream, waitMs)
+                                : Future.succeededFuture(replaced(known)))
                 .otherwise(SILENT);
     }
 
+    private Collected replaced(Spread collection) {
+        map.replaced(collection);
+        return Collected.WHOLE;
+    }
+
     private static Future<Collected> collected(SpreadStream stream, long waitMs) {
-        if (!stream.spread.collects()) {
-            return Future.succeededFuture(Collected.WHOLE);
-        }
         return stream.askAll(
                         waitMs + SEAM_MS,
                         member -> stream.call(

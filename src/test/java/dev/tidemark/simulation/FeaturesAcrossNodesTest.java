@@ -3,22 +3,33 @@ package dev.tidemark.simulation;
 import static dev.tidemark.simulation.StreamKind.SPREAD;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertInstanceOf;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.google.errorprone.annotations.CanIgnoreReturnValue;
 import dev.tidemark.event.id.Position;
+import dev.tidemark.event.id.StreamId;
 import dev.tidemark.event.id.StreamName;
 import dev.tidemark.group.GroupId;
 import dev.tidemark.group.Groups;
 import dev.tidemark.group.Settle;
 import dev.tidemark.group.Start;
 import dev.tidemark.group.Take;
+import dev.tidemark.ingest.AppendResult;
+import dev.tidemark.ingest.BodyMemory;
+import dev.tidemark.ingest.ManyRequest;
+import dev.tidemark.ingest.PartOutcome;
 import dev.tidemark.ingest.ProducerHeaders;
+import dev.tidemark.ingest.body.FramedPart;
 import dev.tidemark.read.ManyReads;
 import dev.tidemark.read.TailAnswer;
 import dev.tidemark.read.Unread;
 import dev.tidemark.read.View;
+import dev.tidemark.runtime.VertxLoops;
+import dev.tidemark.spread.Spread;
 import io.vertx.core.Future;
+import io.vertx.core.Vertx;
+import io.vertx.core.buffer.Buffer;
 import java.util.List;
 import java.util.Map;
 import java.util.stream.IntStream;
@@ -204,7 +215,81 @@ class FeaturesAcrossNodesTest {
         });
     }
 
+    @ParameterizedTest
+    @ValueSource(booleans = {true, false})
+    void aSubscriberWaitsForCopiesAfterTheHeadHasLeftOrTheHintsOverflow(boolean headLeaves) throws Exception {
+        NodeScene.play(scene -> {
+            StreamName source = sourcesAt(scene, 1).get(0);
+            append(scene, source, "1");
+            put(scene, NAME, COLLECTION);
+            Owner via = node(scene, headLeaves ? 0 : 2);
+            var generation = scene.site().find(source).id().generation();
+            // The node has known an earlier stream of that name.
+            via.backend().spreading().map().learn(new Spread(new StreamId(NAME, generation), 2, false));
+            assertTrue(scene.await(tail(via)).complete());
+            var client = new ManyFollowsTest.Client(scene.shards(), via);
+            var got = client.follow(NAME.value(), "earliest");
+            client.connection.loop.post(() -> got.subscription.pause());
+            got.are("hello");
+            scene.site().run(1_000);
+            if (headLeaves) {
+                scene.drain(via);
+            } else {
+                IntStream.range(0, 10_000)
+                        .mapToObj(
+                                number -> new Spread(new StreamId(new StreamName("s" + number), generation), 2, false))
+                        .forEach(via.backend().spreading().map()::learn);
+            }
+            long freeBytes = scene.world().freeBytes;
+            fillDisks(scene);
+            append(scene, source, "2");
+            client.connection.loop.post(got.subscription::resume);
+            scene.site().run(3_000);
+            scene.world().freeBytes = freeBytes;
+            scene.runUntil("both copies are there", () -> got.all.size() == 4);
+            assertEquals("caught_up", got.all.get(3));
+        });
+    }
+
     // ---- many streams
+
+    /** Sends a producer's first event in a shared request. */
+    private static AppendResult share(NodeScene scene, Owner via, String producer) {
+        String part = """
+                {"stream":"%s","producer":"%s","epoch":0,"seq":0,"content_type":"text/plain","bytes":1}
+                x
+                """.formatted(NAME, producer);
+        ManyRequest request = new ManyRequest(
+                FramedPart.TYPE,
+                null,
+                null,
+                Buffer.buffer(part),
+                new BodyMemory(1 << 30, scene.world().time).share(() -> {}),
+                true,
+                ProducerHeaders.NONE,
+                "client",
+                Map.of(),
+                name -> {},
+                () -> false);
+        List<PartOutcome> outcomes = scene.await(
+                via.send(backend -> backend.many().appendShared(request, VertxLoops.of(Vertx.currentContext()), 500)));
+        return assertInstanceOf(PartOutcome.Stored.class, outcomes.get(0)).result();
+    }
+
+    @Test
+    void aSharedPartIsStoredOnceInAStreamThatIsBackWithMoreMembers() throws Exception {
+        NodeScene.play(scene -> {
+            // Only some producers change their member.
+            for (String producer : List.of("a", "b", "c")) {
+                for (int members = 2; members <= 3; members++) {
+                    put(scene, NAME, Map.of("spread", members));
+                    assertFalse(share(scene, node(scene, 1), producer).duplicate());
+                    assertTrue(share(scene, node(scene, 0), producer).duplicate());
+                    scene.await(node(scene, 0).send(backend -> backend.ingest().delete(NAME)));
+                }
+            }
+        });
+    }
 
     private static Future<ManyReads.Listed> list(Owner via, String after, int limit) {
         return via.send(backend -> backend.manyReads().names().list(List.of("o/"), after, limit));

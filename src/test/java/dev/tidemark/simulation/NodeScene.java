@@ -104,6 +104,12 @@ record NodeScene(ShardScene shards, World world, Site site, Writers writers, Rea
         site.run(1_500);
     }
 
+    /** Drains a node, and waits until its shard has left. */
+    void drain(Owner node) {
+        assertTrue(operator.drain(node, true));
+        runUntil("the shard leaves", () -> node.backend().spreading().served().isEmpty() && site.isServed());
+    }
+
     /** Cuts the links of a node, whose heartbeats go on. */
     void isolate(Owner node) {
         site.trouble(60_000);
