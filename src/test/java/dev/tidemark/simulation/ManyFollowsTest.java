@@ -20,11 +20,13 @@ import dev.tidemark.read.SubscribeRequest;
 import dev.tidemark.read.Subscriber;
 import dev.tidemark.read.Subscription;
 import dev.tidemark.read.View;
+import dev.tidemark.remote.LinkedShards;
 import io.vertx.core.Future;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -277,6 +279,60 @@ class ManyFollowsTest {
                                     new Cursor(s.kept("s").id().generation(), seen),
                                     60_000)));
             assertTrue(s.world.time.elapsedMs() - beganMs < 1_000);
+        });
+    }
+
+    @Test
+    void aPageThatIsDroppedAfterItsTurnIsReadAgain() throws Exception {
+        NodeScene.play(scene -> {
+            History stream = scene.create(StreamKind.PLAIN);
+            Owner via = scene.owner(stream.kind, 1);
+            Client client = new Client(scene.shards(), via);
+            Messages got = client.follow("plain", "earliest");
+            client.connection.loop.post(() -> got.subscription.pause());
+            got.are("hello");
+            scene.isolate(via);
+            client.connection.loop.post(got.subscription::resume);
+            scene.site().run(1_500);
+            client.take(0);
+            scene.world().links.rejoin(via.machine);
+            scene.site().run(1_000);
+            got.are("hello");
+            client.take(9);
+            scene.runUntil("the subscriber catches up", () -> got.all.contains("caught_up"));
+            assertEquals(4, got.all.size(), got.all::toString);
+        });
+    }
+
+    @Test
+    void eachWaitGoesOnAtOnceAfterAHandOver() throws Exception {
+        NodeScene.play(YOUNG, scene -> {
+            History stream = scene.create(StreamKind.QUIET);
+            Cursor end = new Cursor(stream.id.generation(), stream.events.lastKey());
+            Owner via = scene.owner(stream.kind, 1);
+            List<Future<Quiet>> waits = new ArrayList<>();
+            // The first wait ends between the starts of the others.
+            for (long waitMs : List.of(750L, 20_000L, 20_000L)) {
+                waits.add(via.send(backend -> backend.reads().await(stream.kind.stream, end, waitMs)));
+                scene.site().run(500);
+            }
+            assertFalse(waits.get(1).isComplete());
+            scene.drain(scene.owner(stream.kind, 0));
+            scene.append(stream, 0);
+            scene.site().run(1_000);
+            waits.subList(1, 3).forEach(wait -> assertEquals(Quiet.NO, wait.result()));
+        });
+    }
+
+    @Test
+    void waitsForAbsentStreamsLeaveRoomToFollow() throws Exception {
+        play(Plan.Kind.CLUSTER, "", s -> {
+            StreamName absent = new StreamName("absent");
+            s.await(s.site.owner.send(backend -> Future.join(
+                    Stream.generate(() -> backend.reads().await(absent, null, 0).otherwiseEmpty())
+                            .limit(LinkedShards.POLLS_MAX)
+                            .toList())));
+            assertTrue(s.site.owner.backend().manyReads().hasRoomToFollow().getAsBoolean());
         });
     }
 }
