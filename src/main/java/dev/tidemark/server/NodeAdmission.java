@@ -2,6 +2,7 @@ package dev.tidemark.server;
 
 import dev.tidemark.cluster.ClusterIdentity;
 import dev.tidemark.livelog.ClusterTable;
+import dev.tidemark.livelog.LiveLogException;
 import dev.tidemark.livelog.redis.RedisAddress;
 import dev.tidemark.livelog.redis.RedisSettings;
 import dev.tidemark.runtime.StartSteps;
@@ -18,6 +19,8 @@ import java.util.function.Supplier;
 /** Lets a node into its cluster only if its settings agree with Redis and with the tier. */
 final class NodeAdmission {
     private static final long IDENTITY_LOOK_MS = 3_000;
+    private static final int ATTEMPTS = 3;
+    private static final long RETRY_MS = 250;
 
     private final Machine machine;
     private final Configuration configuration;
@@ -68,10 +71,20 @@ final class NodeAdmission {
         });
     }
 
+    /** The first call connects. That may time out on a busy machine, where a new process still loads its classes. */
+    private Future<String> knownId(ClusterTable table, int attempts) {
+        return table.id()
+                .recover(failure -> attempts > 1
+                                && failure instanceof LiveLogException ofRedis
+                                && ofRedis.kind().retryable()
+                        ? machine.vertx().timer(RETRY_MS).compose(later -> knownId(table, attempts - 1))
+                        : Future.failedFuture(failure));
+    }
+
     /** Checks this node against the tier, and then against Redis ({@code agreed}). A node that is refused binds neither of them. */
     private Future<String> identify(ClusterTable table, RedisAddress address, Supplier<Future<?>> agreed) {
         StoreUrl tier = StoreUrl.parse(configuration.get(ConfigurationKey.TIER_URL));
-        return table.id()
+        return knownId(table, ATTEMPTS)
                 .map(known -> new ClusterIdentity.Claim(
                         known,
                         configuration.get(ConfigurationKey.CLUSTER_NAME),

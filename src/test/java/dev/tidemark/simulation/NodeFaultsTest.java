@@ -27,10 +27,23 @@ import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.EnumSource;
 
 /** Nodes pause, die, leave and come back, and the others place the shards. */
 class NodeFaultsTest {
+
+    @ParameterizedTest
+    @CsvSource({"300, ''", "60000, the table is unreachable"})
+    void aStartOutlastsOnlyAShortOutageOfTheTable(long outageMs, String refusal) throws Exception {
+        NodeScene.play(scene -> {
+            Owner next = scene.site().newProcess();
+            next.machine.cutsFromTable++;
+            scene.world().time.after(outageMs, () -> next.machine.cutsFromTable--);
+            Future<?> start = scene.end(next.start());
+            assertEquals(refusal, start.failed() ? start.cause().getMessage() : "");
+        });
+    }
 
     @ParameterizedTest
     @EnumSource(names = {"PLAIN", "SPREAD"})

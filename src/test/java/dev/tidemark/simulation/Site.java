@@ -448,7 +448,7 @@ final class Site {
         return "";
     }
 
-    private Owner newProcess() throws IOException {
+    Owner newProcess() throws IOException {
         world.time.run(RESTART_MS_MIN);
         world.addShards(plan.shards());
         Path directory = work.resolve("data-" + directories++);
