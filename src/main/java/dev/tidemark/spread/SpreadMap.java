@@ -75,9 +75,18 @@ public final class SpreadMap {
         return known.collects() ? known : null;
     }
 
-    /** Notes that another kind of stream has a collection's name now. */
+    /** Notes that a collection's name has no stream now, or another kind. */
     void replaced(Spread collection) {
         collections.remove(collection.name(), collection);
+    }
+
+    /** Only a few collections can exist at a time, so this keeps their map small. */
+    private void forgetIfGone(Spread collection) {
+        ports.record(shardOf(collection.name(), 0), collection.name()).onSuccess(record -> {
+            if (record.map(Spread::of).filter(Spread::collects).isEmpty()) {
+                replaced(collection);
+            }
+        });
     }
 
     public void learn(Spread spread) {
@@ -133,7 +142,11 @@ public final class SpreadMap {
 
     SpreadStream stream(Spread spread) {
         if (spread.collects()) {
-            collections.put(spread.name(), spread);
+            if (collections.put(spread.name(), spread) == null) {
+                collections.values().stream()
+                        .filter(other -> !other.equals(spread))
+                        .forEach(this::forgetIfGone);
+            }
             // A hint of an earlier stream would hide the collection once its head has left this node.
             hints.computeIfPresent(spread.name(), (name, hint) -> hint.collects() ? hint : null);
         }

@@ -199,6 +199,23 @@ class FeaturesAcrossNodesTest {
     }
 
     @Test
+    void aNodeForgetsADeletedCollectionWhenItReadsANewOne() throws Exception {
+        NodeScene.play(scene -> {
+            Owner via = node(scene, 0);
+            put(scene, NAME, COLLECTION);
+            scene.await(tail(via));
+            scene.await(via.send(backend -> backend.ingest().delete(NAME)));
+            StreamName next = new StreamName("next");
+            put(scene, next, COLLECTION);
+            scene.await(via.send(backend -> CollectionClient.Content.read(backend, next)));
+            scene.site().run(1_000);
+            boolean waitsForCopies = scene.await(
+                    via.send(backend -> Future.succeededFuture(backend.reads().collected(NAME, 0) != null)));
+            assertFalse(waitsForCopies);
+        });
+    }
+
+    @Test
     void anOustedOwnerDoesNotVouchForTheCopies() throws Exception {
         NodeScene.play(scene -> {
             StreamName source = sourcesAt(scene, 1).get(0);
