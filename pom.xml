@@ -530,6 +530,8 @@
           <systemPropertyVariables>
             <tidemark.jar>${project.build.directory}/tidemark.jar</tidemark.jar>
             <tidemark.fewJvms>${tidemark.fewJvms}</tidemark.fewJvms>
+            <!-- For nodes inside a test's own JVM. -->
+            <tidemark.warmUps>2</tidemark.warmUps>
           </systemPropertyVariables>
           <!-- In the locale C, which a bare machine has, Java can't hand names beyond ASCII to the commands under test. -->
           <environmentVariables>

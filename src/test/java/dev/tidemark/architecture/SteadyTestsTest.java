@@ -27,6 +27,10 @@ class SteadyTestsTest {
                 "Waiting",
                 "\\.(get|poll|await|tryAcquire|orTimeout)\\(\\d+, (TimeUnit\\.)?(SECONDS|MINUTES)",
                 "result.get(5, TimeUnit.SECONDS)"),
+        OWN_REQUEST_TIMEOUT(
+                "Waiting", "\\.(connectT|t)imeout\\(Duration\\.ofSeconds", "request.timeout(Duration.ofSeconds(15))"),
+        OWN_LONG_LOOP(
+                "Waiting", "nanoTime\\(\\) \\+ \\d\\d+(_000){3}", "untilNs = System.nanoTime() + 30_000_000_000L"),
         OWN_SLEEP("Waiting", "(Thread|SECONDS)\\.sleep\\(", "Thread.sleep(100)"),
         BOUND_ON_REAL_TIME(
                 "Speed",

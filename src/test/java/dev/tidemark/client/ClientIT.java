@@ -155,7 +155,7 @@ class ClientIT {
         try (LossyProxy proxy = new LossyProxy(SEED)) {
             proxy.target(URI.create(SERVER.url()).getPort());
             TidemarkClient client = TidemarkClient.builder("http://127.0.0.1:" + proxy.port())
-                    .deadline(Duration.ofSeconds(40))
+                    .deadline(Waiting.DEADLINE)
                     .answerWithin(Duration.ofSeconds(2))
                     .build();
             Producer producer = client.producer("once");

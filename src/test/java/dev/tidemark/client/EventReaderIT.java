@@ -38,6 +38,8 @@ class EventReaderIT {
 
     private final FakeServer server = new FakeServer();
     private final TidemarkClient client =
+            TidemarkClient.builder(server.url()).deadline(Waiting.DEADLINE).build();
+    private final TidemarkClient hasty =
             TidemarkClient.builder(server.url()).deadline(Duration.ofSeconds(2)).build();
 
     @AfterEach
@@ -222,7 +224,7 @@ class EventReaderIT {
     @Test
     void aProxysAnswerIsNoProblemOfOurs() {
         server.answer(request -> new Answer(502, "text/html", "<h1>Bad gateway</h1>", java.util.Map.of(), false));
-        TidemarkException bad = assertThrows(TidemarkException.class, () -> client.tail("s", 1));
+        TidemarkException bad = assertThrows(TidemarkException.class, () -> hasty.tail("s", 1));
         assertEquals(502, bad.status());
         assertEquals("about:blank", bad.type());
         assertTrue(bad.retryable());
@@ -238,7 +240,7 @@ class EventReaderIT {
             }
             return new Answer(502, "text/html", "<h1>Bad gateway</h1>", java.util.Map.of(), false);
         });
-        TidemarkException bad = assertThrows(TidemarkException.class, () -> client.tail("s", 1));
+        TidemarkException bad = assertThrows(TidemarkException.class, () -> hasty.tail("s", 1));
         over.countDown();
         assertEquals(502, bad.status());
     }

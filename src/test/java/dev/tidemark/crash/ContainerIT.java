@@ -54,7 +54,7 @@ class ContainerIT {
         boolean possible;
         try {
             Process process = new ProcessBuilder(command).start();
-            possible = process.waitFor(20, TimeUnit.SECONDS) && process.exitValue() == 0;
+            possible = process.waitFor(Waiting.DEADLINE_S, TimeUnit.SECONDS) && process.exitValue() == 0;
         } catch (IOException e) {
             possible = false;
         }

@@ -76,7 +76,8 @@ final class Nginx implements AutoCloseable {
     }
 
     private void awaitListening(Path home) throws IOException {
-        for (int tries = 0; tries < 200; tries++) {
+        long untilNs = Waiting.deadlineNs();
+        while (System.nanoTime() < untilNs) {
             if (!process.isAlive()) {
                 throw new IllegalStateException("nginx ended: " + Files.readString(home.resolve("log")));
             }

@@ -18,8 +18,6 @@ import java.util.stream.Stream;
 
 /** A Redis client that understands nothing: it gives replies as they came, each byte a character. */
 public final class RespSocket implements AutoCloseable {
-    private static final int PATIENCE_MS = 60_000;
-
     private static final Pattern ID = Pattern.compile("\\d{13}-\\d+");
 
     private final Socket socket;
@@ -32,7 +30,7 @@ public final class RespSocket implements AutoCloseable {
     /** The other end of a connection: its requests have the form of replies. */
     public RespSocket(Socket socket) throws IOException {
         this.socket = socket;
-        socket.setSoTimeout(PATIENCE_MS);
+        socket.setSoTimeout(Waiting.DEADLINE_MS);
         socket.setTcpNoDelay(true);
         in = new BufferedInputStream(socket.getInputStream(), 1 << 16);
     }

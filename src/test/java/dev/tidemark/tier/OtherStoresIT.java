@@ -83,7 +83,7 @@ class OtherStoresIT extends TierStoreContract {
     private static void makeBucket() throws IOException, InterruptedException {
         HttpRequest request = HttpRequest.newBuilder(URI.create(endpoint + "/events"))
                 .version(HttpClient.Version.HTTP_1_1)
-                .timeout(Duration.ofSeconds(10))
+                .timeout(Waiting.DEADLINE)
                 .PUT(HttpRequest.BodyPublishers.noBody())
                 .build();
         var unused = HttpClient.newHttpClient().send(request, HttpResponse.BodyHandlers.discarding());

@@ -30,7 +30,6 @@ import java.net.http.WebSocket;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -108,15 +107,13 @@ class TwoNodesIT {
 
     private static void join() throws Exception {
         second = node("second", Map.of());
-        for (int looks = 0; !send(200, to(second, "/metrics")).contains("\ntidemark_cluster_shards 1"); looks++) {
-            assertTrue(looks < 200, "the second node gets no shard");
-            Waiting.ms(100);
-        }
+        Waiting.await("the second node gets a shard")
+                .until(() -> send(200, to(second, "/metrics")).contains("\ntidemark_cluster_shards 1"));
     }
 
     private static HttpRequest.Builder to(Server node, String path) {
         return HttpRequest.newBuilder(URI.create(node.url() + path))
-                .timeout(Duration.ofSeconds(15))
+                .timeout(Waiting.DEADLINE)
                 .header("Authorization", "Bearer " + token);
     }
 
@@ -194,7 +191,7 @@ class TwoNodesIT {
 
     private static WebSocket subscribe(Server node, String stream, String shown, WebSocket.Listener listener) {
         return client.newWebSocketBuilder()
-                .connectTimeout(Duration.ofSeconds(10))
+                .connectTimeout(Waiting.DEADLINE)
                 .subprotocols("tidemark.v1", "bearer." + shown)
                 .header("Origin", node.url())
                 .buildAsync(

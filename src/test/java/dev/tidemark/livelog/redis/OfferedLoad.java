@@ -1,11 +1,11 @@
 package dev.tidemark.livelog.redis;
 
+import dev.tidemark.support.Waiting;
 import dev.tidemark.support.client.Api;
 import java.net.URI;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -17,7 +17,6 @@ import java.util.concurrent.ConcurrentLinkedQueue;
  */
 final class OfferedLoad implements AutoCloseable {
     private static final int EVENTS_A_REQUEST = 20;
-    private static final Duration TIMEOUT = Duration.ofSeconds(30);
 
     private final HttpClient client =
             HttpClient.newBuilder().version(HttpClient.Version.HTTP_1_1).build();
@@ -84,7 +83,7 @@ final class OfferedLoad implements AutoCloseable {
             body.append("{\"n\":").append(from + i).append("}\n");
         }
         HttpRequest request = HttpRequest.newBuilder(uri)
-                .timeout(TIMEOUT)
+                .timeout(Waiting.DEADLINE)
                 .header("Content-Type", "application/x-ndjson")
                 .POST(HttpRequest.BodyPublishers.ofString(body.toString()))
                 .build();

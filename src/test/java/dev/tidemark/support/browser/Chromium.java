@@ -108,7 +108,7 @@ public final class Chromium implements AutoCloseable {
     }
 
     public void awaitNumbers(List<Integer> numbers) throws InterruptedException, IOException {
-        long untilNs = System.nanoTime() + 60_000_000_000L;
+        long untilNs = Waiting.deadlineNs();
         while (numbers().size() < numbers.size() && System.nanoTime() < untilNs) {
             Waiting.interruptibly(20);
         }

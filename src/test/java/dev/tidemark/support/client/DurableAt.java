@@ -2,12 +2,12 @@ package dev.tidemark.support.client;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
+import dev.tidemark.support.Waiting;
 import java.net.URI;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
 import java.nio.charset.StandardCharsets;
-import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.Stream;
 
@@ -57,7 +57,7 @@ public record DurableAt(String server, String name) {
 
     private HttpRequest request(String method, String query, byte[] body, String... headers) {
         HttpRequest.Builder request = HttpRequest.newBuilder(URI.create(url() + (query.isEmpty() ? "" : "?" + query)))
-                .timeout(Duration.ofSeconds(90))
+                .timeout(Waiting.DEADLINE)
                 .method(method, HttpRequest.BodyPublishers.ofByteArray(body));
         return (headers.length == 0 ? request : request.headers(headers)).build();
     }

@@ -70,7 +70,7 @@ public final class ResumingFollower implements AutoCloseable {
 
     /** Waits until it has seen as many events as {@code whole} has, and checks that it saw just these. */
     public void assertSaw(List<Seen> whole) throws InterruptedException {
-        long untilNs = System.nanoTime() + 30_000_000_000L;
+        long untilNs = Waiting.deadlineNs();
         while (seen.size() < whole.size() && System.nanoTime() < untilNs) {
             Waiting.interruptibly(10);
         }
