@@ -36,7 +36,7 @@ public final class RealLiveLog implements AutoCloseable {
 
     /** Settings for a test that isn't about timeouts. On a busy machine, a JVM's first connection outlasts the default ones. */
     public static RedisSettings patient(RedisAddress address) {
-        int ms = Math.toIntExact(Waiting.DEADLINE_S * 1_000L);
+        int ms = Waiting.DEADLINE_MS;
         return RedisSettings.of(address).withTimeouts(ms, ms, ms);
     }
 
