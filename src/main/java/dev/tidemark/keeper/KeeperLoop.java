@@ -59,6 +59,9 @@ public final class KeeperLoop {
     /** Latest time at which the loop should run again. */
     private volatile long beatDueNs;
 
+    /** Time until which the loop catches up with what arrived while it stood still. */
+    private long caughtUpNs;
+
     KeeperLoop(
             Clock clock,
             StripeAppender.Connector connector,
@@ -77,6 +80,7 @@ public final class KeeperLoop {
         this.room = new RoomWait(clock, limits.roomMs());
         this.answeredNs = clock.monotonicNs();
         this.beatDueNs = answeredNs;
+        this.caughtUpNs = answeredNs;
     }
 
     // ---- connection ----
@@ -206,7 +210,17 @@ public final class KeeperLoop {
 
     /** True if Redis has answered no append for so long that it counts as silent. */
     public boolean isSilent() {
-        return (clock.monotonicNs() - answeredNs) / 1_000_000 > silentMsMax();
+        return (clock.monotonicNs() - answeredNs) / 1_000_000 > silentMsMax() && !isCatchingUp();
+    }
+
+    /** True after a pause of the loop itself. Answers may be unread then, and commands unsent. */
+    private boolean isCatchingUp() {
+        return awayNs() > 0 || clock.monotonicNs() - caughtUpNs < 0;
+    }
+
+    /** Longest time that an append waits now for its turn at an open stripe. */
+    public long turnMsMax() {
+        return (isCatchingUp() ? BUSY_FACTOR : 1) * limits.resumeMs();
     }
 
     /** Longest time that an append waits for its answer now. A busy Redis gets much more time than a silent one. */
@@ -216,9 +230,14 @@ public final class KeeperLoop {
 
     // ---- for any thread ----
 
-    /** Promises that the loop runs again within {@code ms}. */
+    /** Promises that the loop runs again within {@code ms}. A late loop gets the time that it has missed to catch up. */
     void beatsWithin(long ms) {
-        beatDueNs = clock.monotonicNs() + ms * 1_000_000;
+        long nowNs = clock.monotonicNs();
+        if (awayNs() > 0) {
+            long missedNs = Math.max(0, caughtUpNs - nowNs) + nowNs - beatDueNs;
+            caughtUpNs = nowNs + Math.min(missedNs, limits.resumeMs() * 1_000_000);
+        }
+        beatDueNs = nowNs + ms * 1_000_000;
     }
 
     /** Nanoseconds by which the event loop is overdue; zero or less if it is on time. Any thread. */

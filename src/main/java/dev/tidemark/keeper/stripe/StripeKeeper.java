@@ -477,7 +477,12 @@ public final class StripeKeeper extends StripeOwner {
                 lossRecord.tick();
             }
             memory.tick();
-            queue.expire(state == State.OPENING ? loop.limits.openMs() : loop.limits.resumeMs(), reconnect.obstacle());
+            long waitMs = switch (state) {
+                case OPENING -> loop.limits.openMs();
+                case OPEN -> loop.turnMsMax();
+                default -> loop.limits.resumeMs();
+            };
+            queue.expire(waitMs, reconnect.obstacle());
             tryResume();
             sendWaiting();
         });
