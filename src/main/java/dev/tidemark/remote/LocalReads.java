@@ -208,6 +208,11 @@ public final class LocalReads implements ShardReads {
 
     @Override
     public Future<List<String>> names(List<String> prefixes, String after, int limit) {
+        return Future.succeededFuture(streams.names(prefixes, after, limit));
+    }
+
+    @Override
+    public Future<List<String>> certainNames(List<String> prefixes, String after, int limit) {
         List<String> names = streams.names(prefixes, after, limit);
         // Any other list may lack a stream that the next owner has created.
         boolean isExactMatch = limit == 1 && names.equals(prefixes);

@@ -27,11 +27,22 @@ public final class RemoteNames implements StreamNames {
     @Override
     public Future<Boolean> has(StreamName name) {
         // A name sorts before all others that begin with it.
-        return shards.at(Shards.home(name, shards.count()), ShardReads.class)
-                .names(List.of(name.value()), "", 1)
+        return certainNames(
+                        shards.at(Shards.home(name, shards.count()), ShardReads.class), List.of(name.value()), "", 1)
                 .map(first -> first.contains(name.value()));
     }
 
+    private static Future<List<String>> certainNames(ShardReads shard, List<String> prefixes, String after, int limit) {
+        return shard.certainNames(prefixes, after, limit)
+                .recover(failure ->
+                        isUnknownCall(failure) ? shard.names(prefixes, after, limit) : Future.failedFuture(failure));
+    }
+
+    private static boolean isUnknownCall(Throwable failure) {
+        return failure instanceof Problem problem && problem.kind() == Problem.Kind.NOT_IMPLEMENTED;
+    }
+
+    /** Works without Redis. So an owner that hasn't noticed a take-over answers too, and lacks the streams created since. */
     @Override
     public Future<List<String>> list(List<String> prefixes, String after, int limit) {
         return fromEach(shard -> shard.names(prefixes, after, limit))
@@ -60,13 +71,13 @@ public final class RemoteNames implements StreamNames {
 
     private static ManyReads.Names namesOf(ShardReads shard) {
         return (prefixes, after, limit) ->
-                shard.names(prefixes, after, limit).map(names -> new ManyReads.Listed(names, List.of()));
+                certainNames(shard, prefixes, after, limit).map(names -> new ManyReads.Listed(names, List.of()));
     }
 
     /** See {@link ManyReads.Names}. */
     public Future<ManyReads.Listed> listReachable(List<String> prefixes, String after, int limit, EventLoop loop) {
         List<Future<List<String>>> pages = IntStream.range(0, shards.count())
-                .mapToObj(shard -> shards.at(shard, ShardReads.class).names(prefixes, after, limit))
+                .mapToObj(shard -> certainNames(shards.at(shard, ShardReads.class), prefixes, after, limit))
                 .toList();
         Promise<Void> over = Promise.promise();
         Runnable cancel = loop.schedule(LIST_MS, over::tryComplete);
@@ -99,7 +110,7 @@ public final class RemoteNames implements StreamNames {
     public Future<Long> expiresInMs(StreamName name) {
         return shards.at(Shards.home(name, shards.count()), ShardReads.class)
                 .expiresInMs(name)
-                .recover(failure -> failure instanceof Problem problem && problem.kind() == Problem.Kind.NOT_IMPLEMENTED
+                .recover(failure -> isUnknownCall(failure)
                         ? has(name)
                                 .compose(has -> has
                                         ? Future.succeededFuture(Units.NONE)

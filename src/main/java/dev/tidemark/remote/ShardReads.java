@@ -69,6 +69,9 @@ public interface ShardReads {
     /** See {@link dev.tidemark.read.StreamNames#list}. */
     Future<List<String>> names(List<String> prefixes, String after, int limit);
 
+    /** As {@link #names}, but fails if the shard may have another owner by now. Older nodes don't know this call. */
+    Future<List<String>> certainNames(List<String> prefixes, String after, int limit);
+
     /** See {@link dev.tidemark.read.StreamNames#count}. */
     Future<Long> count(List<String> prefixes);
 

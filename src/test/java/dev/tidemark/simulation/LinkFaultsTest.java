@@ -119,6 +119,22 @@ class LinkFaultsTest {
     }
 
     @Test
+    void streamsAreListedWithoutRedis() throws Exception {
+        NodeScene.play(scene -> {
+            scene.create(PLAIN);
+            Owner.OfNode via = scene.connectTo(PLAIN, 1);
+            scene.site().trouble(60_000);
+            scene.world().prefixes.forEach(prefix -> prefix.away());
+            // An owner that doesn't hear from Redis must assume this.
+            scene.world().prefixes.forEach(prefix -> prefix.take());
+
+            scene.site().run(10_000);
+            Future<List<String>> names = via.send(backend -> via.parts.names().list(List.of(""), "", 9));
+            assertEquals(List.of(PLAIN.stream.value()), scene.await(names));
+        });
+    }
+
+    @Test
     void anyNodeListsCountsAndVerifiesAllStreams() throws Exception {
         NodeScene.play(scene -> {
             List<History> streams =
