@@ -48,6 +48,8 @@ class OwnPauseTest {
         var unanswered = world.append(1);
         world.clock.advanceMs(3_000);
         world.pass(1_000);
-        assertEquals("unknown", assertInstanceOf(Problem.class, unanswered.cause()).fields().get("stored"));
+        assertEquals(
+                "unknown",
+                assertInstanceOf(Problem.class, unanswered.cause()).fields().get("stored"));
     }
 }
