@@ -152,7 +152,9 @@ final class Driver implements AutoCloseable {
         Waiting.await()
                 .dontCatchUncaughtExceptions()
                 .pollInterval(Duration.ofMillis(30))
-                .untilAsserted(() -> assertTrue(printed().stream().anyMatch(wanted), () -> "printed " + lines()));
+                .untilAsserted(() -> assertTrue(
+                        printed().stream().anyMatch(wanted),
+                        () -> name + " printed " + lines() + " after these responses:\n" + proxy.lastResponses()));
         return printed().stream().filter(wanted).findFirst().orElseThrow();
     }
 

@@ -13,11 +13,15 @@ import java.util.function.Supplier;
 final class FaultyProxy extends TcpProxy {
     private record Loss(String text, Runnable meanwhile) {}
 
+    private static final int KEPT_CHARS = 32 << 10;
+
     volatile boolean losesAll;
 
     private final Supplier<String> serverUrl;
     private final AtomicReference<Loss> planned = new AtomicReference<>();
     private final AtomicLong responseBytes = new AtomicLong();
+
+    private final StringBuilder lastResponses = new StringBuilder();
 
     FaultyProxy(Supplier<String> serverUrl) throws IOException {
         this.serverUrl = serverUrl;
@@ -37,9 +41,23 @@ final class FaultyProxy extends TcpProxy {
         return responseBytes.get();
     }
 
+    /** The end of what the client got, for the message of a failure. */
+    synchronized String lastResponses() {
+        return lastResponses.toString();
+    }
+
+    private synchronized void keep(byte[] response, int length) {
+        lastResponses.append(new String(response, 0, length, StandardCharsets.ISO_8859_1));
+        lastResponses.delete(0, Math.max(0, lastResponses.length() - KEPT_CHARS));
+    }
+
     @Override
-    protected int target() {
-        return URI.create(serverUrl.get()).getPort();
+    protected int target() throws IOException {
+        String url = serverUrl.get();
+        if (url == null) {
+            throw new IOException("the server is down");
+        }
+        return URI.create(url).getPort();
     }
 
     @Override
@@ -60,6 +78,7 @@ final class FaultyProxy extends TcpProxy {
             }
             client.getOutputStream().write(buffer, 0, length);
             responseBytes.addAndGet(length);
+            keep(buffer, length);
         }
     }
 }

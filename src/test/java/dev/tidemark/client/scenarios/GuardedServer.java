@@ -29,6 +29,7 @@ final class GuardedServer implements Site {
     private final KeyPair issuer;
     private volatile ServerProcess process;
     private volatile Api api;
+    private volatile String url;
 
     /** @param olderJar null for the present build */
     GuardedServer(Path folder, String olderJar) throws IOException, GeneralSecurityException {
@@ -51,10 +52,12 @@ final class GuardedServer implements Site {
                 : ServerProcess.launchJar(olderJar, data, settings, "serve", "--port", "0");
         process.awaitReady();
         api = process.api();
+        url = api.url();
     }
 
     @Override
     public void killAndRestart() {
+        url = null;
         process.kill();
         start();
     }
@@ -64,8 +67,9 @@ final class GuardedServer implements Site {
         return api;
     }
 
-    String url() {
-        return api.url();
+    @Override
+    public String url() {
+        return url;
     }
 
     @Override

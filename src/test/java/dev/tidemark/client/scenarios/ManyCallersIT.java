@@ -67,7 +67,7 @@ class ManyCallersIT {
     static void start() throws Exception {
         site = CLUSTER ? new Site.Cluster(folder, OLDER_JAR) : new GuardedServer(folder, OLDER_JAR);
         token = site.tokenFor("admin").orElse("none");
-        drivers = Driver.start(() -> site.api().url(), Files.writeString(folder.resolve("token"), token));
+        drivers = Driver.start(site::url, Files.writeString(folder.resolve("token"), token));
     }
 
     @AfterAll

@@ -35,7 +35,7 @@ class ManyReadersIT {
                 ? new Site.Cluster(folder, null)
                 : new GuardedServer(folder, null);
         token = site.tokenFor("admin").orElse("none");
-        drivers = Driver.start(() -> site.api().url(), Files.writeString(folder.resolve("token"), token));
+        drivers = Driver.start(site::url, Files.writeString(folder.resolve("token"), token));
     }
 
     @AfterAll

@@ -15,6 +15,11 @@ interface Site extends AutoCloseable {
     /** The process that clients call now. */
     Api api();
 
+    /** Its address; null while it is down, because a server of another test may get its port. */
+    default String url() {
+        return api().url();
+    }
+
     /** A token with these rights; empty if the site has no tokens. */
     Optional<String> tokenFor(String rights) throws GeneralSecurityException;
 

@@ -20,7 +20,7 @@ public abstract class TcpProxy implements AutoCloseable {
     }
 
     /** Port on loopback that connections are passed on to now. */
-    protected abstract int target();
+    protected abstract int target() throws IOException;
 
     /** Serves a connection; both sockets are closed when it returns. */
     protected abstract void serve(Socket client, Socket server) throws IOException, InterruptedException;
