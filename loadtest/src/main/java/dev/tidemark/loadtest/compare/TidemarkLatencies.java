@@ -23,6 +23,8 @@ record TidemarkLatencies(int port, String stream, Events payload, int seconds) {
     static final int BESIDE_BATCH = 20;
     static final int APPEND_CONNECTIONS = 16;
     static final int DEEP_CONNECTIONS = 4;
+    /** Each has one request under way, so too few would cap the rate on a slow machine. */
+    static final int PACED_CONNECTIONS = 64;
 
     /** Something that goes on beside something else. */
     private interface Run {
@@ -91,7 +93,7 @@ record TidemarkLatencies(int port, String stream, Events payload, int seconds) {
         long countsFrom = System.nanoTime() + TimeUnit.SECONDS.toNanos(warmUpSeconds);
         try (TimedSubscriber subscriber = TimedSubscriber.open(port, path, countsFrom);
                 Pacer pacer = new Pacer(
-                        port, APPEND_CONNECTIONS, startNs -> requests.next().at(startNs), () -> new HttpAnswers(201))) {
+                        port, PACED_CONNECTIONS, startNs -> requests.next().at(startNs), () -> new HttpAnswers(201))) {
             return subscriber.awaitAll(pacer.run(perSecond, warmUpSeconds + seconds));
         }
     }

@@ -162,7 +162,7 @@ final class TidemarkTurn implements Turn {
     }
 
     private void subscribe(Job job, Figures figures) throws IOException, InterruptedException {
-        String method = "open loop, one event a request over " + TidemarkLatencies.APPEND_CONNECTIONS
+        String method = "open loop, one event a request over " + TidemarkLatencies.PACED_CONNECTIONS
                 + " connections, one WebSocket; from the start of the append to the event's arrival";
         Histogram arrivals =
                 latencies(job, options.latencySeconds()).toSubscriber(Job.SUBSCRIBE_PER_SECOND, times.warmUpSeconds());
