@@ -4,7 +4,7 @@ import dev.tidemark.event.id.StreamName;
 import io.vertx.core.Future;
 import java.util.List;
 
-/** The names of all streams. An answer is whole, or fails as unavailable. Futures complete on the caller's context. */
+/** The names of all streams. An answer covers all shards, or fails as unavailable. Futures complete on the caller's context. */
 public interface StreamNames {
     Future<Boolean> has(StreamName name);
 
