@@ -347,7 +347,9 @@ class ShardIT {
         Host host = owner(1);
         String last = host.produce(0, "1").json().getString("last");
         await(host.shards.server(0).shard().handOver().flush());
-        assertEquals(last, host.api.watermark("orders"));
+        assertEquals(last, new ClusterMarks(data.resolve("tier")).safe("orders"));
+        // The watermark also waits for the stream's end in Redis.
+        Waiting.await().until(() -> last.equals(host.api.watermark("orders")));
     }
 
     @Test

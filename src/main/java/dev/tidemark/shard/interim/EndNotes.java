@@ -111,8 +111,15 @@ public final class EndNotes {
 
     /** The highest watermark for clients: the one that an interim owner would show, unless Redis is away. */
     public Position shown(StreamId stream) {
+        Position copied = shard.copied(stream);
         Marks known = marks.get(stream);
-        return Position.min(known == null ? Position.MAX : known.tried, shard.copied(stream));
+        if (known == null) {
+            // A first write may have taken an older S, and be about to note it.
+            synchronized (this) {
+                known = marks.get(stream);
+            }
+        }
+        return known == null ? copied : Position.min(known.tried, copied);
     }
 
     // ---- one stream
@@ -179,9 +186,17 @@ public final class EndNotes {
         return turns.run(stream.id(), () -> write(stream, true));
     }
 
+    /** S for the next end. Clients see no more until a later end is written, or this one would take their watermark back. */
+    private synchronized Position beginWrite(StreamId stream) {
+        Position copied = shard.copied(stream);
+        marks.putIfAbsent(stream, new Marks(Position.ZERO, copied));
+        return copied;
+    }
+
     private Future<Void> write(KeeperStream stream, boolean rests) {
         StreamId id = stream.id();
-        Position copied = shard.copied(id);
+        Position copied = beginWrite(id);
+
         long number = numbers.incrementAndGet();
         return shard.endOf(stream)
                 .compose(end -> {

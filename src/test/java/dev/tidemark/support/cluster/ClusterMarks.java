@@ -71,6 +71,13 @@ public final class ClusterMarks {
         });
     }
 
+    /** S of one stream as the tier has it now. */
+    public String safe(String stream) {
+        shown.putIfAbsent(stream, "");
+        checkSafe(new Ledger());
+        return safe.getOrDefault(stream, "");
+    }
+
     private static void notBelow(String stream, String mark, String now, String least, Ledger ledger) {
         if (now.compareTo(least) < 0) {
             ledger.watermarkBack(stream + ": " + mark + " is '" + now + "', below '" + least + "'");
