@@ -77,6 +77,7 @@ class OlderServerIT extends NewerFormatContract {
             case "cluster" -> "belongs to the cluster 'needs-a-newer-version'";
             // That release stops at the first record that it can't read: the mark, or that of a journal.
             case "copy with groups" -> "format|not a stream name: '.groups/";
+            case "copy with a collection" -> "format|not a stream name: '.collect/";
             case "copy with a shared queue" -> "format|not a stream name";
             case "copy with lifetimes" -> "format|there is no setting (expire_after|finish_after_idle)";
             default -> "format";
@@ -228,7 +229,23 @@ class OlderServerIT extends NewerFormatContract {
     @Test
     @EnabledIf("lacksErasures")
     void placesWithErasuresAndCollectionsAreRefusedAndStayAsTheyAre() throws Exception {
-        assertSampleIsRefused(ErasuresFormatIT.SAMPLE, "copy");
+        assertSampleIsRefused(ErasuresFormatIT.SAMPLE, "copy with a collection");
+    }
+
+    @Test
+    @DisabledIf("isFirstRelease")
+    void tailsOfAPrefixIncludeTheStreamsOfSuchANode() throws Exception {
+        try (RedisProcess redis = RedisProcess.start();
+                ServerProcess old = node(jar(), "old", redis);
+                ServerProcess present = node(ServerProcess.jar(), "present", redis)) {
+            SOON.until(() -> serves(present, 1) && serves(old, 1));
+            for (String stream : STREAMS) {
+                assertEquals(201, present.api().append(stream, List.of("1")).status());
+            }
+            JsonObject page = present.api().get("/v1/tails?n=1").json();
+            assertTrue(page.getBoolean("complete", false), page::encode);
+            assertEquals(STREAMS.size(), page.getJsonArray("streams").size(), page::encode);
+        }
     }
 
     @Test
