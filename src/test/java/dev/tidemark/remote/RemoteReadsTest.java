@@ -155,6 +155,21 @@ class RemoteReadsTest {
     }
 
     @Test
+    void tailsAndPeeksAskForNoMoreThanFitsIntoAFrame() {
+        List<Object> bytes = new ArrayList<>();
+        Reads reads = remote((ShardReads) Proxy.newProxyInstance(
+                getClass().getClassLoader(), new Class<?>[] {ShardReads.class}, (proxy, call, arguments) -> {
+                    bytes.add(arguments[3]);
+                    return Future.succeededFuture();
+                }));
+        for (long wanted : List.of(1L << 20, 1L << 30)) {
+            assertTrue(reads.tail(name(), 3, View.LIVE, wanted).succeeded());
+            assertTrue(reads.peek(name(), 3, View.LIVE, wanted).succeeded());
+        }
+        assertEquals(List.of(1L << 20, 1L << 20, 64L << 20, 64L << 20), bytes);
+    }
+
+    @Test
     void aPeekAtAnOlderNodeIsATail() {
         world.append(5);
         ShardReads local = new LocalReads(world, world.reads(), () -> world);
