@@ -45,6 +45,7 @@ class CrowdIT {
                 fast.add(crowd.join("s", "", Crowd.Pace.FAST));
             }
             Crowd.Member stalled = crowd.join("s", "", Crowd.Pace.STALLED);
+                        long joinedNs = System.nanoTime();
             Crowd.Member slow = crowd.join("s", "", Crowd.Pace.SLOW);
             crowd.await("hello", fast, Crowd.Member::greeted);
             long events = load(api, crowd);
@@ -73,7 +74,10 @@ class CrowdIT {
             // Once a loop; now and then for some that were a moment behind.
             assertTrue(encoded / events < 8, "encoded " + encoded + " for " + events);
             assertTrue(waitingMax <= WAITING_BYTES_MAX, "waiting " + waitingMax);
-            assertTrue(stalled.events() == 0 && slow.events() < SECONDS + 30, slow::toString);
+                        assertEquals(0, stalled.events(), stalled::toString);
+            // The slow one takes a message a second, and a message may have several events.
+            assertTrue(slow.events() < (System.nanoTime() - joinedNs) / 1e9 + 30, slow::toString);
+
             if (FULL) {
                 assertTrue(p99 <= P99_MS_MAX, "p99 " + p99 + " ms");
             }
