@@ -346,11 +346,10 @@ class AdoptedStreamsIT {
                 producer.text("XADD", "orders", "5-" + i, "n", Integer.toString(i));
             }
             until(api, "audit", adopted -> adopted.getString("blocking_group"));
+            until(api, "5-2", adopted -> adopted.getString("too_large"));
             JsonObject adopted = adopted(api, "orders");
-            assertEquals("5-2", adopted.getString("too_large"));
-            JsonObject audit = adopted.getJsonArray("groups").getJsonObject(0);
             assertEquals(1, adopted.getJsonArray("groups").size(), "our own group isn't shown");
-            assertEquals(30, audit.getInteger("behind"));
+            until(api, 30, all -> all.getJsonArray("groups").getJsonObject(0).getInteger("behind"));
             String health = adoptedHealth(api);
             assertTrue(health.contains("source default: maxmemory-policy is allkeys-lru"), health);
             assertTrue(health.contains("orders: entry 5-2 is too large for the archive"), health);

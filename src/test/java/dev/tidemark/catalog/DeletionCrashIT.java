@@ -11,6 +11,7 @@ import dev.tidemark.support.client.Api;
 import dev.tidemark.support.client.GroupAt;
 import dev.tidemark.support.client.PlainRedis;
 import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -121,7 +122,7 @@ class DeletionCrashIT {
         } else {
             assertEquals(404, status, hint);
         }
-        await(hint).untilAsserted(() -> assertEquals(List.of(), traces(stream)));
+        await(hint).ignoreExceptionsInstanceOf(UncheckedIOException.class).untilAsserted(() -> assertEquals(List.of(), traces(stream)));
         assertEquals(201, SERVER.api().append(stream, List.of("1")).status(), hint);
         assertEquals(List.of("1"), SERVER.api().payloads(Api.stream(stream) + "/events"), hint);
         assertEquals(204, SERVER.api().delete(stream).status(), hint);

@@ -250,14 +250,15 @@ class LifetimesIT {
     @Test
     @Smoke
     void anIdleStreamIsFinishedAndThenExpires() {
+        // A stream that is overdue for both expires without a finish, so the two times lie far apart.
         JsonObject first =
-                post("idle", "finish_after_idle=1s&expire_after=2s", "1\n").json();
+                post("idle", "finish_after_idle=1s&expire_after=7s", "1\n").json();
         try (Follower follower = Follower.of(SERVER.url(), "idle", "after=earliest")) {
             assertEquals("idle", follower.await("finished").getString("reason"));
             long finishedMs = follower.events().get(1).getLong("at");
             assertTrue(finishedMs - follower.events().get(0).getLong("at") >= 1_000);
             Waiting.await().until(() -> api().get(Api.stream("idle")).status() == 404);
-            assertTrue(System.currentTimeMillis() - finishedMs >= 2_000);
+            assertTrue(System.currentTimeMillis() - finishedMs >= 7_000);
         }
         String cursor = first.getString("cursor");
         assertEquals(
@@ -306,8 +307,9 @@ class LifetimesIT {
                 other.send(other.request(Api.stream("run") + "/events?finish=done")
                         .POST(HttpRequest.BodyPublishers.noBody()));
                 assertEquals(4511, follower.awaitClose());
-                other.put("next", "{\"expire_after\":\"5s\"}");
+                other.put("next", "{\"expire_after\":\"1h\"}");
                 waiting.await("hello");
+                other.put("next", "{\"expire_after\":\"5s\"}");
                 owner.process().kill();
                 assertEquals(4504, waiting.awaitClose());
             }

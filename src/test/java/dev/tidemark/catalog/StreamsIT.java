@@ -322,7 +322,7 @@ class StreamsIT {
         for (String one : expected) {
             assertTrue(stored.contains(one), stored + " lacks " + one);
         }
-        await().until(() -> SERVER.files().stream()
+        await().ignoreExceptionsInstanceOf(UncheckedIOException.class).until(() -> SERVER.files().stream()
                         .filter(file -> file.matches("archive/fragile/[^/]+"))
                         .count()
                 == 1);

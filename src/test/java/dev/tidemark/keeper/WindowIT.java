@@ -196,11 +196,7 @@ class WindowIT {
     @Tag("T6")
     @Tag("T7")
     void inAWindowLongerThanTheirDisorderEventsAreSortedByTheTimesThatTheyClaim() {
-        long windowMs = SPAN_MS + 10_000;
-        assertEquals(
-                201,
-                api().put("sorted", "{\"acceptance_window\":\"" + windowMs + "ms\"}")
-                        .status());
+        assertEquals(201, api().put("sorted", "{\"acceptance_window\":\"30m\"}").status());
         List<JsonObject> quakes = quakes();
         try (Follower live = Follower.of(SERVER.url(), "sorted", "after=earliest");
                 Follower inOrder = Follower.of(SERVER.url(), "sorted", "after=earliest&view=sealed")) {
@@ -218,6 +214,9 @@ class WindowIT {
             Api.assertRising(Api.ids(tailed));
             assertEquals(sentIds(quakes), quakeIds(tailed));
 
+            // The window is short only from here on, because the writers may take any time.
+            String shorter = "{\"acceptance_window\":\"" + (SPAN_MS + 10_000) + "ms\"}";
+            assertEquals(200, api().put("sorted", shorter).status());
             awaitFinal("sorted", quakes.size());
             List<JsonObject> events = sealed("sorted");
             Api.assertRising(Api.ids(events));
@@ -309,7 +308,7 @@ class WindowIT {
                         .findFirst()
                         .orElseThrow()
                         .getLong("at");
-                assertTrue(Math.abs(id - now) < 10_000, "seed " + seed + ": " + time + " is at " + id);
+                assertTrue(id > now - 10_000 && id < System.currentTimeMillis() + 10_000, "seed " + seed + ": " + time + " is at " + id);
             } else {
                 assertEquals(422, answer.status(), time + ": " + answer.text());
                 JsonArray accepted = answer.json().getJsonArray("accepted");
@@ -352,7 +351,8 @@ class WindowIT {
                     assertTrue(detail.contains("acceptance_window"), detail);
                     Instant oldest =
                             Instant.parse(answer.json().getJsonArray("accepted").getString(0));
-                    assertTrue(Math.abs(oldest.toEpochMilli() - (now - 60_000)) < 5_000, detail);
+                    long refusedMs = oldest.toEpochMilli() + 60_000;
+                    assertTrue(refusedMs > now - 5_000 && refusedMs <= System.currentTimeMillis(), detail);
                     assertEquals(new JsonArray(List.of(1)), answer.json().getJsonArray("lines"));
                 } else if (Math.abs(buffered - (now - 60_000)) > 2_000) {
                     assertEquals(201, answer.status(), answer.text());

@@ -337,9 +337,9 @@ final class RedisAnswersIT {
                 return Clock.system().monotonicNs() + passedNs.get();
             }
         };
-        RedisSettings settings = RedisSettings.of(redis.address()).withReplicas(1, true);
+        RedisSettings settings = RealLiveLog.patient(redis.address()).withReplicas(1, true);
         try (RealLiveLog strict =
-                new RealLiveLog(settings.withTimeouts(2_000, 60_000, 60_000), RealLiveLog.OWNER, clock)) {
+                new RealLiveLog(settings, RealLiveLog.OWNER, clock)) {
             assertNotNull(await(strict.log().open(false)));
             StripeAppender its = strict.appender();
             Future<Void> open = strict.onLoop(() -> its.append(stripe, List.of(event(1))));
@@ -362,7 +362,7 @@ final class RedisAnswersIT {
         List<String> ended = new java.util.concurrent.CopyOnWriteArrayList<>();
         Thread busy = new Thread(() -> ended.addAll(redis.ask("EVAL", "while true do end", "0")));
         busy.start();
-        Waiting.ms(300);
+        Waiting.await().until(() -> redis.ask("PING").toString().contains("BUSY"));
         assertEquals(Kind.NOT_NOW, kindOf(append(events(1, 3))));
         redis.ask("SCRIPT", "KILL");
         busy.join();

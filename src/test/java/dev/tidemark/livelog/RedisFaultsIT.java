@@ -20,6 +20,7 @@ import dev.tidemark.event.id.StripeId;
 import dev.tidemark.livelog.LiveLogException.Kind;
 import dev.tidemark.livelog.redis.RedisAddress;
 import dev.tidemark.livelog.redis.RedisSettings;
+import dev.tidemark.runtime.Clock;
 import dev.tidemark.support.Speed;
 import dev.tidemark.support.Waiting;
 import io.vertx.core.Future;
@@ -36,18 +37,59 @@ import org.junit.jupiter.api.Test;
 final class RedisFaultsIT {
     private static final int COMMAND_TIMEOUT_MS = 300;
 
+    /** For timeouts that a test isn't about. */
+    private static final int LONG_MS = 60_000;
+
     private final StripeId stripe = new StripeId(new StreamId(new StreamName("faults"), new Generation(7)), 0);
     private final AtomicInteger closed = new AtomicInteger();
+    private final HeldClock clock = new HeldClock();
     private RedisProcess redis;
     private DelayProxy proxy;
     private RealLiveLog real;
+
+    /** Monotonic time stands until the test lets it run, so that a short timeout fires only where it should. */
+    private static final class HeldClock implements Clock {
+        private long passedNs;
+        private long startedNs = System.nanoTime();
+        private long allowedNs;
+
+        /** Runs at real speed for so long from now, and stands again. */
+        synchronized void runFor(long ms) {
+            passedNs = monotonicNs();
+            startedNs = System.nanoTime();
+            allowedNs = ms * 1_000_000;
+        }
+
+        @Override
+        public long wallMs() {
+            return Clock.system().wallMs();
+        }
+
+        @Override
+        public synchronized long monotonicNs() {
+            return passedNs + Math.min(allowedNs, System.nanoTime() - startedNs);
+        }
+    }
 
     @BeforeEach
     void start() throws IOException {
         redis = RedisProcess.start();
         proxy = new DelayProxy(redis.port());
-        real = new RealLiveLog(RedisSettings.of(RedisAddress.parse("redis://127.0.0.1:" + proxy.port()))
-                .withTimeouts(2_000, COMMAND_TIMEOUT_MS, 400));
+        real = new RealLiveLog(timeouts(LONG_MS, LONG_MS, LONG_MS));
+    }
+
+    private RedisSettings timeouts(int connectMs, int commandMs, int readMs) {
+        return RedisSettings.of(RedisAddress.parse("redis://127.0.0.1:" + proxy.port()))
+                .withTimeouts(connectMs, commandMs, readMs);
+    }
+
+    private RedisSettings shortTimeouts() {
+        return timeouts(LONG_MS, COMMAND_TIMEOUT_MS, 400);
+    }
+
+    private void use(RedisSettings settings, Clock time) {
+        real.close();
+        real = new RealLiveLog(settings, RealLiveLog.OWNER, time);
     }
 
     @AfterEach
@@ -127,6 +169,7 @@ final class RedisFaultsIT {
     @Test
     @Tag("R13")
     void aSilentRedisIsGivenUpWithinTheTimeout() {
+        use(shortTimeouts(), clock);
         StripeAppender appender = ready();
         proxy.swallowAnswers(true);
         long started = System.nanoTime();
@@ -134,6 +177,7 @@ final class RedisFaultsIT {
         for (int i = 1; i <= 5; i++) {
             open.add(append(appender, i, i));
         }
+        clock.runFor(Waiting.DEADLINE_MS);
         open.forEach(future -> assertEquals(Kind.UNKNOWN, kindOf(future)));
         long ms = (System.nanoTime() - started) / 1_000_000;
         assertTrue(ms >= COMMAND_TIMEOUT_MS, ms + " ms");
@@ -145,6 +189,7 @@ final class RedisFaultsIT {
     @Test
     @Tag("R13")
     void aRedisThatReadsNothingIsGivenUpAlthoughItsSocketIsFull() {
+        use(shortTimeouts(), clock);
         StripeAppender appender = ready();
         proxy.deaf(true);
         String big = "x".repeat(1 << 20);
@@ -155,8 +200,10 @@ final class RedisFaultsIT {
             }
             return Future.succeededFuture(sent);
         }));
+        clock.runFor(Waiting.DEADLINE_MS);
         open.forEach(future -> assertEquals(Kind.UNKNOWN, kindOf(future)));
         await().until(() -> closed.get() == 1);
+        clock.runFor(0);
         proxy.deaf(false);
         StripeAppender again = real.appender();
         await(real.onLoop(() -> again.fence(stripe, at(99))));
@@ -165,13 +212,12 @@ final class RedisFaultsIT {
 
     @Test
     void aRedisThatReadsNothingDoesNotHoldUpTheEnd() {
-        RealLiveLog ending = new RealLiveLog(RedisSettings.of(RedisAddress.parse("redis://127.0.0.1:" + proxy.port()))
-                .withTimeouts(2_000, COMMAND_TIMEOUT_MS, 400)
-                .withInFlight(100, 20 << 20));
+        RealLiveLog ending = new RealLiveLog(shortTimeouts().withInFlight(100, 20 << 20), RealLiveLog.OWNER, clock);
         StripeAppender appender = ending.appender();
         await(ending.onLoop(() -> appender.create(stripe)));
         proxy.deaf(true);
         String big = "x".repeat(18 << 20);
+        clock.runFor(Waiting.DEADLINE_MS);
         assertEquals(Kind.UNKNOWN, kindOf(ending.onLoop(() -> appender.append(stripe, List.of(event(1, big))))));
         long started = System.nanoTime();
         ending.close();
@@ -183,13 +229,13 @@ final class RedisFaultsIT {
     @Tag("R41")
     void anIdleConnectionStays() throws InterruptedException {
         AtomicInteger lost = new AtomicInteger();
-        try (RealLiveLog idle =
-                new RealLiveLog(RedisSettings.of(RedisAddress.parse("redis://127.0.0.1:" + proxy.port()))
-                        .withTimeouts(2_000, 100, 100)
-                        .withInFlight(100, 1))) {
+        // The client closes this connection after 4 s in which nothing comes in.
+        RedisSettings settings = timeouts(LONG_MS, 2_000, 2_000).withInFlight(100, 1);
+        try (RealLiveLog idle = new RealLiveLog(settings, RealLiveLog.OWNER, clock)) {
             StripeAppender appender = idle.appender(lost::incrementAndGet);
             await(idle.onLoop(() -> appender.create(stripe)));
-            Waiting.ms(5_000);
+            clock.runFor(6_000);
+            Waiting.ms(6_000);
             assertEquals(0, lost.get());
             await(idle.onLoop(() -> appender.append(stripe, events(1, 3))));
         }
@@ -197,14 +243,17 @@ final class RedisFaultsIT {
 
     @Test
     void aSlowRedisThatGoesOnAnsweringIsNotGivenUp() throws InterruptedException {
+        use(shortTimeouts(), clock);
         StripeAppender appender = ready();
         List<Future<Void>> open = new ArrayList<>();
         redis.ask("CLIENT", "PAUSE", Integer.toString(COMMAND_TIMEOUT_MS / 2));
         for (int i = 1; i <= 100; i++) {
             open.add(append(appender, i, i));
         }
+        clock.runFor(COMMAND_TIMEOUT_MS / 2 + 100);
         Waiting.ms(COMMAND_TIMEOUT_MS / 2 + 100);
         await(Future.all(open));
+        clock.runFor(COMMAND_TIMEOUT_MS * 2L);
         Waiting.ms(COMMAND_TIMEOUT_MS * 2L);
         await(append(appender, 101, 101));
         assertEquals(0, closed.get());
@@ -212,6 +261,7 @@ final class RedisFaultsIT {
 
     @Test
     void aConnectionThatGetsNoAnswerFailsWithinTheTimeout() {
+        use(timeouts(2_000, COMMAND_TIMEOUT_MS, 400), Clock.system());
         proxy.swallowAnswers(true);
         long started = System.nanoTime();
         assertEquals(Kind.NOT_SENT, kindOf(real.onLoop(() -> real.log().connect(() -> {}))));

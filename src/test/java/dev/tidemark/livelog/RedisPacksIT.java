@@ -42,7 +42,7 @@ final class RedisPacksIT {
     static void start() throws IOException {
         redis = RedisProcess.start();
         proxy = new DelayProxy(redis.port());
-        settings = RedisSettings.of(RedisAddress.parse("redis://127.0.0.1:" + proxy.port()));
+        settings = RealLiveLog.patient(RedisAddress.parse("redis://127.0.0.1:" + proxy.port()));
         real = new RealLiveLog(settings);
     }
 

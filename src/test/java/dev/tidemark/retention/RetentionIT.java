@@ -14,6 +14,7 @@ import dev.tidemark.support.client.Api;
 import dev.tidemark.support.client.FollowConnection;
 import dev.tidemark.support.client.PlainRedis;
 import io.vertx.core.json.JsonObject;
+import java.io.UncheckedIOException;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -176,11 +177,13 @@ class RetentionIT {
         append("age", numbered(0, 300));
         eventually(() -> live("age") == 0);
         assertAllOnce("age", numbered(0, 300));
+        assertEquals(200, api().put("age", "{\"live_max_age\":\"1h\"}").status());
         append("age", numbered(300, 1));
         assertEquals(1, live("age"));
         assertAllOnce("age", numbered(0, 301));
         JsonObject seam = api().seam("age");
         assertEquals(seam.getString("tail"), seam.getString("first_live"));
+        assertEquals(200, api().put("age", "{\"live_max_age\":\"1500ms\"}").status());
         eventually(() -> live("age") == 0);
         assertAllOnce("age", numbered(0, 301));
     }
@@ -273,7 +276,8 @@ class RetentionIT {
         assertTrue(first > 0 && first % EACH == 0, seam::encode);
         assertEquals(ids.size() - first, seam.getInteger("archived_events"));
         // Files are deleted when readers know already that they are pruned.
-        eventually(() -> archived(stream) == (ids.size() - first) / EACH);
+        await().ignoreExceptionsInstanceOf(UncheckedIOException.class)
+                .until(() -> archived(stream) == (ids.size() - first) / EACH);
         assertEquals(ids.subList(first, ids.size()), Api.ids(api().events(Api.stream(stream) + "/events")));
         String events = Api.stream(stream) + "/events";
         assertEquals(
@@ -309,7 +313,7 @@ class RetentionIT {
     @Tag("F8")
     @Smoke
     void anyRedisClientFindsTheSeamAndWhatLiesBehindIt() {
-        create("seam", "{\"live_max_events\":40}");
+        create("seam", "{\"live_max_events\":40,\"chunk_duration\":\"1h\",\"live_max_age\":\"2h\"}");
         append("seam", numbered(0, 100));
         assertEquals(200, api().fold("seam").status());
         append("seam", numbered(100, 20));
