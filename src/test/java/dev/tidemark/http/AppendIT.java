@@ -28,7 +28,7 @@ import org.junit.jupiter.api.Test;
 
 /** Appends over HTTP: answers, bodies, and the manners of HTTP. */
 class AppendIT {
-    private final EdgeFixture edge = new EdgeFixture(EdgeFixture.options(EdgeFixture.SMALL, EdgeFixture.SHORT));
+    private final EdgeFixture edge = new EdgeFixture(EdgeFixture.options(EdgeFixture.SMALL, EdgeFixture.SHORT)).paused();
 
     @AfterEach
     void close() {
@@ -204,6 +204,7 @@ class AppendIT {
             assertEquals(413, answer.status());
             assertEquals("limits.body_bytes", EdgeFixture.json(answer).getString("limit"));
             assertEquals("close", answer.header("connection"));
+            edge.clock.resume();
             assertTrue(raw.isClosedByServer());
         }
         assertTrue(edge.ingest.requests.isEmpty());
@@ -236,6 +237,7 @@ class AppendIT {
                 raw.send(chunk);
             }
             assertEquals(413, raw.answer().status());
+            edge.clock.resume();
             assertTrue(raw.isClosedByServer());
         }
         assertTrue(edge.ingest.requests.isEmpty());
@@ -300,6 +302,7 @@ class AppendIT {
         try (RawClient raw = edge.raw()) {
             raw.send(post("Transfer-Encoding: chunked\r\n", "7\r\n{\"a\":1}\r\nzz\r\n"));
             assertEquals(400, raw.answer().status());
+            edge.clock.resume();
             assertTrue(raw.isClosedByServer());
         }
         assertTrue(edge.ingest.requests.isEmpty());
@@ -311,6 +314,7 @@ class AppendIT {
         long begun = System.nanoTime();
         try (RawClient raw = edge.raw()) {
             raw.send(post("Content-Length: 100\r\n", "{"));
+            edge.clock.resume();
             assertEquals(408, raw.answer().status());
             assertTrue(raw.isClosedByServer());
         }
@@ -323,6 +327,7 @@ class AppendIT {
     void aSlowHeadIsEndedWithinTheBound() throws Exception {
         try (RawClient raw = edge.raw()) {
             raw.send("POST /v1/streams/s/events HTTP/1.1\r\nHost: loc");
+            edge.clock.resume();
             assertTrue(raw.isClosedByServer());
         }
     }
@@ -333,6 +338,7 @@ class AppendIT {
         try (RawClient raw = edge.raw()) {
             raw.send(new byte[100_000]);
             raw.send("\r\n".repeat(50_000));
+            edge.clock.resume();
             assertTrue(raw.in.readAllBytes().length < 1_000);
         } catch (java.net.SocketException e) {
             assertTrue(e.toString().contains("reset") || e.toString().contains("pipe"), e.toString());

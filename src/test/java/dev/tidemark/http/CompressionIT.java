@@ -36,7 +36,7 @@ class CompressionIT {
 
     CompressionIT(boolean forwards) {
         edge = new EdgeFixture(
-                EdgeFixture.options(EdgeFixture.SMALL, HttpOptions.Timeouts.DEFAULT), 64L << 20, 1_000, forwards);
+                EdgeFixture.options(EdgeFixture.SMALL, HttpOptions.Timeouts.DEFAULT), 64L << 20, 1_000, forwards).paused();
     }
 
     @AfterEach

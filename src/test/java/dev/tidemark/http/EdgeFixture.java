@@ -48,6 +48,7 @@ final class EdgeFixture implements AutoCloseable {
     static final long HOLD_MS = 700;
     private static final NodeTrust TRUST = new NodeTrust(null);
 
+    final PausableClock clock = new PausableClock();
     final FakeReads reads = new FakeReads();
     final ScriptedGroups groups = new ScriptedGroups();
     final FakeIngest ingest = new FakeIngest(reads);
@@ -120,6 +121,13 @@ final class EdgeFixture implements AutoCloseable {
         }
         deployment = await(vertx.deployVerticle(edge));
         port = edge.port();
+        clock.resume();
+    }
+
+    /** Pauses the {@link #clock}. A test resumes it to wait for a deadline. */
+    EdgeFixture paused() {
+        clock.pause();
+        return this;
     }
 
     HttpEdge newEdge(Front.@Nullable Options front, HttpOptions options, long bodiesBytesMax, int connectionsMax) {
@@ -144,11 +152,11 @@ final class EdgeFixture implements AutoCloseable {
                         null),
                 front,
                 options,
-                new BodyMemory(bodiesBytesMax, Clock.system()),
+                new BodyMemory(bodiesBytesMax, clock),
                 new Connections(connectionsMax, memory()),
                 access.apply(vertx),
                 new ClientLimits(1_000, ClientLimits.NONE, Clock.system()),
-                Clock.system());
+                clock);
     }
 
     private static ConnectionMemory memory() {
@@ -238,6 +246,7 @@ final class EdgeFixture implements AutoCloseable {
 
     @Override
     public void close() {
+        clock.resume();
         await(vertx.close());
         stallsMs.forEach(ms -> Speed.expect("a task of an event loop", ms, 1_500));
     }

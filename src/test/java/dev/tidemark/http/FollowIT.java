@@ -40,7 +40,7 @@ class FollowIT {
             new HttpOptions.Timeouts(2_000, 700, 500, 15_000, 20_000, 20_000, 1_000, 0, 20_000),
             List.of(),
             List.of(),
-            64 << 10));
+            64 << 10)).paused();
 
     @AfterEach
     void close() {
@@ -438,6 +438,7 @@ class FollowIT {
         long begun = System.nanoTime();
         try (RawWebSocket socket = follow("?heartbeat=1")) {
             FakeSubscription subscription = greet(socket);
+            edge.clock.resume();
             JsonObject heartbeat = socket.message();
             long afterMs = (System.nanoTime() - begun) / 1_000_000;
             assertEquals(List.of("type", "cursor", "seam", "live"), List.copyOf(heartbeat.fieldNames()));
@@ -453,24 +454,28 @@ class FollowIT {
     @Test
     @Tag("R38")
     void aPeerThatDoesNotAnswerPingsIsClosedAndOneThatDoesIsNot() throws Exception {
-        try (EdgeFixture quick = new EdgeFixture(EdgeFixture.options(EdgeFixture.SMALL, EdgeFixture.SHORT))) {
+        try (EdgeFixture quick = new EdgeFixture(EdgeFixture.options(EdgeFixture.SMALL, EdgeFixture.SHORT)).paused()) {
             quick.reads.stream("s");
             RawWebSocket dead = new RawWebSocket(quick.port, "/v1/streams/s/subscribe").open();
             FakeSubscription subscription = quick.subscription();
+            quick.clock.resume();
             long begun = System.nanoTime();
             while (dead.raw.in.read() >= 0) {
                 Speed.expectSince("the close", begun, 5_000);
             }
             assertEquals("close", subscription.calls.poll(Waiting.DEADLINE_S, TimeUnit.SECONDS));
             dead.close();
+            quick.clock.pause();
             RawWebSocket alive = new RawWebSocket(quick.port, "/v1/streams/s/subscribe").open();
             FakeSubscription kept = quick.subscription();
-            for (int pings = 0; pings < 5; ) {
-                RawWebSocket.Frame frame = alive.next();
-                if (frame.opcode() == RawWebSocket.PING) {
-                    pings++;
-                    alive.frame(true, RawWebSocket.PONG, frame.payload().getBytes());
-                }
+            for (int pings = 0; pings < 5; pings++) {
+                quick.clock.pass(EdgeFixture.SHORT.pingMs());
+                RawWebSocket.Frame ping = alive.next();
+                assertEquals(RawWebSocket.PING, ping.opcode());
+                alive.frame(true, RawWebSocket.PONG, ping.payload().getBytes());
+                // The response to this ping shows that the server has read the pong.
+                alive.frame(true, RawWebSocket.PING, new byte[0]);
+                assertEquals(RawWebSocket.PONG, alive.next().opcode());
             }
             assertTrue(kept.calls.isEmpty());
             alive.close();
@@ -480,24 +485,25 @@ class FollowIT {
     @Test
     @Tag("R38")
     void aSlowReaderIsAliveAsLongAsItsMachineAnswers() throws Exception {
-        try (EdgeFixture quick = new EdgeFixture(EdgeFixture.options(EdgeFixture.SMALL, EdgeFixture.SHORT))) {
+        try (EdgeFixture quick = new EdgeFixture(EdgeFixture.options(EdgeFixture.SMALL, EdgeFixture.SHORT)).paused()) {
             FakeStream stream = quick.reads.stream("s").with("\"" + "x".repeat(60_000) + "\"");
             RawWebSocket slow = new RawWebSocket(quick.port, "/v1/streams/s/subscribe").open();
             FakeSubscription subscription = quick.subscription();
             subscription.hello();
             int written = fill(subscription, stream);
-            long until = System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(2_500);
             long read = 0;
-            while (System.nanoTime() < until) {
+            for (int round = 0; round < 50; round++) {
                 read += slow.raw.in.readNBytes(30_000).length;
-                if ("drained".equals(subscription.calls.poll(50, TimeUnit.MILLISECONDS))) {
+                quick.clock.pass(50);
+                boolean hasReadAll = read >= written * 60_000L;
+                if ("drained".equals(subscription.calls.poll(hasReadAll ? Waiting.DEADLINE_S : 0, TimeUnit.SECONDS))) {
                     written += fill(subscription, stream);
                 }
             }
             assertTrue(written > 10 && read > 500_000, written + " written, " + read + " bytes read");
             assertFalse(subscription.calls.contains("close"));
             // Now it takes nothing for longer than a ping and its answer may take.
-            Waiting.ms(3 * (EdgeFixture.SHORT.pingMs() + EdgeFixture.SHORT.pongMs()));
+            quick.clock.pass(3 * (EdgeFixture.SHORT.pingMs() + EdgeFixture.SHORT.pongMs()));
             assertFalse(subscription.calls.contains("close"));
             slow.close();
         }
@@ -512,13 +518,13 @@ class FollowIT {
             fill(subscription, stream);
             subscription.play(s -> s.closed(new Problem(Kind.OVERLOADED, "too slow"), stream.end()));
             // Longer than the second that a client has which takes nothing.
-            long begun = System.nanoTime();
+            long begun = edge.clock.monotonicNs();
             JsonObject message = socket.message();
             while (message.getString("type").equals("event")) {
-                Waiting.ms(400);
+                edge.clock.pass(400);
                 message = socket.message();
             }
-            assertTrue(System.nanoTime() - begun > TimeUnit.MILLISECONDS.toNanos(1_200));
+            assertTrue(edge.clock.monotonicNs() - begun >= TimeUnit.MILLISECONDS.toNanos(1_200));
             assertEquals(stream.end().toString(), message.getString("cursor"));
             assertEquals(4001, socket.closeCode());
         }
@@ -534,6 +540,7 @@ class FollowIT {
             assertTrue(edge.edge.followFigures().events() > 1);
             Waiting.await().until(() -> edge.edge.followFigures().waitingBytes() > 60_000);
             subscription.play(s -> s.closed(new Problem(Kind.OVERLOADED, "too slow"), stream.end()));
+            edge.clock.resume();
             Waiting.await().until(() -> edge.edge.followFigures().waitingBytes() == 0);
         }
     }
@@ -563,6 +570,7 @@ class FollowIT {
         assertEquals(4000, close.closeCode());
         socket.frame(true, RawWebSocket.CLOSE, close.payload().getBytes());
         assertTrue(socket.raw.isClosedByServer());
+        edge.clock.resume();
         String rest = new String(events.in.readAllBytes(), StandardCharsets.UTF_8);
         assertTrue(rest.contains("event: error") && rest.contains("id: " + stream.end()), rest);
         stopper.join(Waiting.DEADLINE_MS);
@@ -609,6 +617,7 @@ class FollowIT {
             client.close();
         }
         deaf.close();
+        edge.clock.resume();
         stopper.join(Waiting.DEADLINE_MS);
         assertFalse(stopper.isAlive());
     }
@@ -677,7 +686,7 @@ class FollowIT {
                 null,
                 EdgeFixture.SHORT,
                 false);
-        try (EdgeFixture compressing = new EdgeFixture(options)) {
+        try (EdgeFixture compressing = new EdgeFixture(options).paused()) {
             FakeStream stream = compressing.reads.stream("s").withNumbers(100, 2_000);
             List<String> offers = List.of(
                     "", "permessage-deflate; client_max_window_bits", "permessage-deflate; server_max_window_bits=9");
@@ -772,7 +781,9 @@ class FollowIT {
             subscription.hello();
             subscription.play(s -> s.events(stream.last(1)));
             subscription.play(s -> s.caughtUp(stream.end()));
-            Waiting.ms(1_800);
+            peekUntil(raw, "event: caught_up");
+            edge.clock.pass(1_800);
+            peekUntil(raw, "event: heartbeat");
             subscription.play(s -> s.closed(new Problem(Kind.UNAVAILABLE, "later"), stream.end()));
             var answer = raw.answer();
             assertEquals(200, answer.status());
@@ -791,6 +802,15 @@ class FollowIT {
         }
     }
 
+    /** Waits for a line of the response, and leaves the whole response unread. */
+    private static void peekUntil(RawClient raw, String line) throws Exception {
+        raw.in.mark(64 << 10);
+        while (!raw.line().equals(line)) {
+            // An earlier line.
+        }
+        raw.in.reset();
+    }
+
     @Test
     void anEventStreamResumesWithWhatTheBrowserSends() throws Exception {
         edge.reads.stream("s");
@@ -806,6 +826,7 @@ class FollowIT {
             assertEquals("Q", subscription.request.after());
             subscription.hello();
             raw.socket.close();
+            edge.clock.resume();
             assertEquals("close", subscription.calls.poll(Waiting.DEADLINE_S, TimeUnit.SECONDS));
         }
     }

@@ -58,7 +58,7 @@ class ForwardingIT {
                     false),
             64L << 20,
             1_000,
-            true);
+            true).paused();
     private final BlockingQueue<NetSocket> asked = new LinkedBlockingQueue<>();
     private final Semaphore closed = new Semaphore(0);
 
@@ -148,6 +148,7 @@ class ForwardingIT {
             var subscription = edge.subscription();
             subscription.hello();
             subscription.play(s -> s.caughtUp(subscription.of().end()));
+            edge.clock.resume();
             assertTrue(client.answer().text().contains("event: caught_up"));
             assertTrue(client.isClosedByServer());
         }
@@ -199,12 +200,14 @@ class ForwardingIT {
     @Test
     void aFollowerThatVanishesEndsItsSubscription() throws Exception {
         for (String request : List.of(FOLLOW, RawWebSocket.handshake(edge.port, SUBSCRIBE))) {
+            edge.clock.pause();
             FakeReads.FakeSubscription subscription;
             try (RawClient client = edge.raw().send(request)) {
                 subscription = edge.subscription();
                 subscription.hello();
                 client.answer(false);
             }
+            edge.clock.resume();
             assertEquals("close", subscription.calls.poll(Waiting.DEADLINE_S, TimeUnit.SECONDS));
         }
     }
@@ -261,6 +264,7 @@ class ForwardingIT {
         try (RawClient client = heldAppend()) {
             edge.shards.moveTo(edge.owner.port());
             assertEquals(201, client.answer().status());
+            edge.clock.resume();
             edge.shards.url = null;
             assertUnavailable("no", client.send(APPEND).answer());
         }
@@ -279,6 +283,7 @@ class ForwardingIT {
         edge.reads.stream("quick");
         edge.reads.stream("slow");
         edge.reads.stuck = "slow";
+        edge.clock.resume();
         JsonObject page =
                 EdgeFixture.json(Waiting.await().until(() -> edge.get("/v1/streams"), list -> list.status() == 200));
         assertFalse(page.containsKey("missing_shards"));
@@ -294,6 +299,7 @@ class ForwardingIT {
     @Test
     void theListNamesMissingShards() throws IOException {
         edge.ownerShards.here = false;
+        edge.clock.resume();
         JsonObject list = EdgeFixture.json(edge.get("/v1/streams"));
         assertFalse(list.getBoolean("complete"));
         assertEquals("[0]", list.getJsonArray("missing_shards").encode());
@@ -346,7 +352,7 @@ class ForwardingIT {
                 edge.raw().send(EdgeFixture.head("POST " + EVENTS, "Content-Length: 1", "Expect: 100-continue"))) {
             assertEquals(100, client.answer().status());
             edge.shards.here = false;
-            Waiting.ms(1_400);
+            edge.clock.pass(1_400);
             assertEquals(201, client.send("1").answer().status());
         }
     }
@@ -358,6 +364,7 @@ class ForwardingIT {
             edge.shards.here = false;
             return Future.future(never -> {});
         };
+        edge.clock.resume();
         assertUnavailable("unknown", edge.raw(APPEND));
         assertEquals(1, edge.ingest.requests.size());
     }

@@ -19,7 +19,7 @@ import org.junit.jupiter.api.Test;
 class HalfClosedIT {
     private static final String NDJSON = "Accept: application/x-ndjson";
 
-    private final EdgeFixture edge = new EdgeFixture(EdgeFixture.options(EdgeFixture.SMALL, EdgeFixture.SHORT));
+    private final EdgeFixture edge = new EdgeFixture(EdgeFixture.options(EdgeFixture.SMALL, EdgeFixture.SHORT)).paused();
 
     @AfterEach
     void close() {
@@ -60,7 +60,7 @@ class HalfClosedIT {
         edge.reads.stream("s").with(payloads);
         try (RawClient client = sends(EdgeFixture.head("GET /v1/streams/s/events", NDJSON))) {
             assertEquals(100_000, client.in.readNBytes(100_000).length);
-            Waiting.ms(EdgeFixture.SHORT.lingerMs() + EdgeFixture.SHORT.closeMs());
+            edge.clock.pass(EdgeFixture.SHORT.lingerMs() + EdgeFixture.SHORT.closeMs());
             byte[] rest = client.in.readAllBytes();
             assertTrue(rest.length > 17_900_000, "got " + rest.length);
             String end = new String(rest, rest.length - 100, 100, StandardCharsets.US_ASCII);
@@ -93,6 +93,7 @@ class HalfClosedIT {
             FakeReads.FakeSubscription subscription = edge.subscription();
             subscription.hello();
             subscription.play(s -> s.caughtUp(subscription.of().end()));
+            edge.clock.resume();
             assertTrue(client.answer().text().contains("event: caught_up"));
             assertEquals(-1, client.in.read());
             assertEquals("close", subscription.calls.poll(Waiting.DEADLINE_S, TimeUnit.SECONDS));

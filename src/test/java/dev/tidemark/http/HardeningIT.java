@@ -3,6 +3,7 @@ package dev.tidemark.http;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNotNull;
+import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.tidemark.edge.OutputWatch;
@@ -41,7 +42,7 @@ class HardeningIT {
     private static final int BODIES_MAX = 300 << 10;
     private static final int CONNECTIONS_MAX = 20;
 
-    private final EdgeFixture edge = fixture(EdgeFixture.SHORT);
+    private final EdgeFixture edge = fixture(EdgeFixture.SHORT).paused();
 
     private static EdgeFixture fixture(HttpOptions.Timeouts timeouts) {
         HttpOptions options = EdgeFixture.options(EdgeFixture.SMALL, timeouts, List.of(), List.of(), 64 << 10);
@@ -192,6 +193,7 @@ class HardeningIT {
     void aBodyThatStandsStillEndsSoonHoweverMuchCame() throws Exception {
         try (RawClient client = edge.raw()) {
             client.send(post(250_000)).send(new byte[249_999]);
+            edge.clock.resume();
             long sentNs = System.nanoTime();
             assertEquals(408, client.answer().status());
             Speed.expectSince("the refusal", sentNs, 3_000);
@@ -292,6 +294,8 @@ class HardeningIT {
                 clients.add(edge.raw().send(post(1) + "1"));
             }
             Waiting.await().until(() -> pending.size() == CONNECTIONS_MAX);
+            // An unused connection would have to make room after any time.
+            edge.clock.pass(100);
             try (RawClient tooMany = edge.raw()) {
                 tooMany.send(EdgeFixture.head("GET /health/live"));
                 assertTrue(tooMany.isClosedByServer());
@@ -340,7 +344,14 @@ class HardeningIT {
         for (String target : List.of("/v1/streams/s/events", "/v1/streams/s/tail?n=2000")) {
             clients.add(edge.raw().send(EdgeFixture.head("GET " + target, "Accept: application/x-ndjson")));
         }
-        Waiting.interruptibly(OutputWatch.stallMs(EdgeFixture.SHORT.pongMs()) + 1_000);
+        Waiting.await().until(() -> clients.stream().allMatch(client -> available(client) > 0));
+        edge.clock.resume();
+        long begunNs = System.nanoTime();
+        for (RawClient client : clients) {
+            // A write shows the cut without taking any of the answer.
+            Waiting.await().untilAsserted(() -> assertThrows(SocketException.class, () -> client.send("\r\n")));
+        }
+        Speed.expectSince("the cut", begunNs, OutputWatch.stallMs(EdgeFixture.SHORT.pongMs()) + 1_000.0);
         for (RawClient client : clients) {
             try (client) {
                 int got = client.in.readAllBytes().length;
@@ -413,6 +424,7 @@ class HardeningIT {
     @Test
     void rubbishOnTheWireHurtsNobody() throws Exception {
         edge.reads.stream("s").with("1");
+        edge.clock.resume();
         long seed = Seed.value();
         Random random = new Random(seed);
         String good =
@@ -447,11 +459,14 @@ class HardeningIT {
         String withBody =
                 EdgeFixture.head("GET /v1/streams/s/events", "Accept: application/x-ndjson", "Content-Length: 300000");
         for (String request : List.of(old, withBody)) {
+            edge.clock.pause();
             try (RawClient client = edge.raw()) {
                 client.send(request).send(new byte[request.equals(old) ? 0 : 300_000]);
                 assertTrue(client.in.readNBytes(100_000).length == 100_000);
-                Waiting.interruptibly(EdgeFixture.SHORT.lingerMs() + EdgeFixture.SHORT.closeMs() + 500);
-                int got = 100_000 + client.in.readAllBytes().length;
+                edge.clock.pass(EdgeFixture.SHORT.lingerMs() + EdgeFixture.SHORT.closeMs() + 500);
+                client.in.skipNBytes(59_900_000);
+                edge.clock.resume();
+                int got = 60_000_000 + client.in.readAllBytes().length;
                 assertTrue(got > 60_000_000, "got " + got);
             }
         }
