@@ -181,13 +181,14 @@ class ConsoleIT {
             append("held", 0, BATCH);
             page.open("http://" + proxy.authority() + "/#stream=held");
             page.awaits("seen.at(-1) === " + (BATCH - 1));
-            CompletableFuture<Void> writer = appendMeanwhile("held", BATCH, 1_500);
+            CompletableFuture<Void> writer = appendMeanwhile("held", BATCH, 1_400);
             page.awaits("seen.length > 400");
             page.wheel(".events", -200);
             page.awaitText("Held.");
             Object shown = page.value("document.querySelector('.events').innerText");
-            page.awaitText("newer events wait");
             writer.join();
+            append("held", 1_400, 1_500);
+            page.awaitText("newer events wait");
             assertEquals(shown, page.value("document.querySelector('.events').innerText"));
             page.value("document.querySelector('.events').focus()");
             page.press("Space");

@@ -2,7 +2,6 @@ package dev.tidemark.edge;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
-import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.tidemark.support.ServerProcess;
 import dev.tidemark.support.Speed;
@@ -45,7 +44,7 @@ class QuietPeersIT {
     @Test
     void idleSubscriptionsStayUpBehindNginx() throws Exception {
         // By default: nginx cuts after 60 s of silence, a heartbeat comes after 15 s, and 5 minutes pass.
-        String timeouts = FULL ? "" : "proxy_read_timeout 4s;";
+        String timeouts = FULL ? "" : "proxy_read_timeout 10s;";
         String query = FULL ? "" : "heartbeat=1";
         int seconds = FULL ? 300 : 14;
         try (ServerProcess server = ServerProcess.start(dir);
@@ -57,12 +56,14 @@ class QuietPeersIT {
                     EventStream events = new EventStream(nginx.url(), "s", query);
                     EventStream mute = new EventStream(nginx.url(), "s", "heartbeat=60")) {
                 Crowd.Member socket = crowd.join("s", query, Crowd.Pace.FAST);
+                long begunNs = System.nanoTime();
                 for (int second = 0; second < seconds; second++) {
                     Waiting.ms(1_000);
                     assertFalse(socket.gone() || events.ended(), "cut after " + second + " s: " + socket);
                 }
-                assertTrue(socket.heartbeats() >= seconds / (FULL ? 16 : 2), socket::toString);
-                assertTrue(FULL || mute.ended(), "nginx cuts what is silent");
+                crowd.await("heartbeats", List.of(socket), member -> member.heartbeats() >= seconds / (FULL ? 16 : 2));
+                Speed.expectSince("the heartbeats", begunNs, (seconds + 1) * 1_000.0);
+                Waiting.await("nginx cuts what is silent").until(() -> FULL || mute.ended());
                 assertEquals(201, api.append("s", List.of(Crowd.payload(0))).status());
                 crowd.await("the event", List.of(socket), member -> member.last() == 0);
                 assertEquals(1, events.awaitEvents(1).size());

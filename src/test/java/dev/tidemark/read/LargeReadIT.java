@@ -128,6 +128,7 @@ class LargeReadIT {
             crowd.await("the slow one has something", List.of(member), slow -> slow.events() > 0);
             assertTrue(member.events() < 10, member::toString);
         }
+        Waiting.await().until(() -> Api.figure(server.api().get("/metrics").text(), "tidemark_subscribers") == 0);
         Waiting.ms(1_000);
         double given = Api.figure(server.api().get("/metrics").text(), "tidemark_subscribers_events_total");
         long cpuMs = cpuMs(server);

@@ -4,6 +4,7 @@ import static dev.tidemark.support.Waiting.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import dev.tidemark.event.id.EventId;
 import dev.tidemark.support.RunningServer;
 import dev.tidemark.support.Waiting;
 import dev.tidemark.support.client.Api;
@@ -236,13 +237,15 @@ class RangesIT {
         });
         long began = System.currentTimeMillis();
         int rounds = 0;
-        while (System.currentTimeMillis() < began + 4_000 && !writer.isDone()) {
+        while ((rounds <= 3 || System.currentTimeMillis() < began + 4_000) && !writer.isDone()) {
             if (known.size() > 10) {
                 rounds++;
                 long now = System.currentTimeMillis();
                 int stored = known.get(known.size() - 1).getInteger("n");
                 assertConsecutive(0, stored, "from=" + (began - 1_000));
-                long middle = began + (now - began) / 2;
+                // An append that is under way may still add events after the last acknowledged one.
+                long acknowledgedMs = EventId.parse(known.get(known.size() - 1).getString("last")).ms();
+                long middle = Math.min(began + (now - began) / 2, acknowledgedMs);
                 List<JsonObject> before = api().events("/v1/streams/times/events?from=0&to=" + middle);
                 List<JsonObject> behind = api().events("/v1/streams/times/events?from=" + middle + "&to=" + now);
                 List<JsonObject> joined = new ArrayList<>(before);

@@ -319,9 +319,12 @@ class RespIT {
 
     @Test
     void aBlockedReadWaitsForItsStreamAndWhatFollowsWaitsToo() throws Exception {
-        try (RespSocket client = new RespSocket(PORT)) {
+        try (RespSocket client = new RespSocket(PORT);
+                RespSocket other = new RespSocket(PORT)) {
+            other.awaitBlocked(0);
             client.send(RespSocket.request("XREAD", "BLOCK", "0", "STREAMS", "comes later", "$")
                     + RespSocket.request("PING"));
+            other.awaitBlocked(1);
             append("comes later", 0, 1);
             assertTrue(client.reply().contains("{\"n\":0}"));
             assertEquals("+PONG\r\n", client.reply());
