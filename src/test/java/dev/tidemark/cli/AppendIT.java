@@ -212,10 +212,14 @@ class AppendIT {
     }
 
     private AppendRun bounded(long retryForMs) {
+        return bounded(retryForMs, Waiting.DEADLINE_MS);
+    }
+
+    private AppendRun bounded(long retryForMs, long answerWithinMs) {
         Terminal terminal =
                 new Terminal(new ByteArrayInputStream(new byte[0]), System.out, System.err, false, false, false);
         return new AppendRun(
-                TidemarkClient.builder(server.url()).answerWithin(Duration.ofMillis(200)),
+                TidemarkClient.builder(server.url()).answerWithin(Duration.ofMillis(answerWithinMs)),
                 "s",
                 new LineRules("application/x-ndjson", false, BadLines.fail, false),
                 new Retry(Duration.ofMillis(retryForMs), false),
@@ -300,11 +304,14 @@ class AppendIT {
         AtomicInteger tries = new AtomicInteger();
         server.answer(request -> {
             Answer answer = keepOnce(request);
-            return tries.incrementAndGet() % 2 == 1 ? Answer.silence() : answer;
+            return tries.incrementAndGet() == 1 ? Answer.silence() : answer;
         });
-        send(bounded(30_000), "1\n2\n");
+        long beganNs = System.nanoTime();
+        send(bounded(Waiting.DEADLINE_MS, 200), "1\n2\n");
         assertEquals(List.of("1", "2"), stored);
-        assertEquals(2, tries.get());
+        // Each further try needs a timeout of its own.
+        long timeoutsMax = (System.nanoTime() - beganNs) / 200_000_000;
+        assertTrue(tries.get() >= 2 && tries.get() <= 1 + timeoutsMax, tries + " tries");
     }
 
     @Test
@@ -355,7 +362,8 @@ class AppendIT {
 
     @Test
     void aServerThatGoesAwayBetweenTwoBatchesIsWaitedFor() throws IOException {
-        server.answer(this::keep);
+        // The stop may cut off the first response.
+        server.answer(this::keepOnce);
         PipedOutputStream writer = new PipedOutputStream();
         PipedInputStream reader = new PipedInputStream(writer);
         Thread command = new Thread(() -> assertEquals(0, run.input(reader).at(server, "append", "s")));

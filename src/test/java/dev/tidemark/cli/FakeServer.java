@@ -129,6 +129,7 @@ public final class FakeServer implements AutoCloseable {
     private final List<HttpConnection> connections = new CopyOnWriteArrayList<>();
     private final int port;
     private HttpServer server;
+    private volatile boolean stopped;
     private volatile Function<Request, Answer> answers = request -> Answer.json(500, "{}");
     private volatile @Nullable Answer refusal;
     private volatile Consumer<EventStream> onStream = stream -> {};
@@ -169,8 +170,8 @@ public final class FakeServer implements AutoCloseable {
 
     /** What is done with each event stream that a client opens; its head goes out with what is sent first. */
     public void onStream(Consumer<EventStream> with) {
-        refusal = null;
         onStream = with;
+        refusal = null;
     }
 
     public List<Request> requests() {
@@ -179,6 +180,7 @@ public final class FakeServer implements AutoCloseable {
 
     /** Closes the port and all connections, as a stopping server does; event streams get an error first. */
     public void stop() {
+        stopped = true;
         for (EventStream stream : streams) {
             if (stream.isOpen()) {
                 stream.send(
@@ -208,11 +210,15 @@ public final class FakeServer implements AutoCloseable {
 
     /** Ends all connections, in the middle of their answers. */
     public void endConnections() {
-        connections.forEach(connection -> connection.close().onComplete(closed -> {}));
-        connections.clear();
+        // A client may reconnect meanwhile, and that connection must stay in the list.
+        for (HttpConnection connection : connections) {
+            connections.remove(connection);
+            var unused = connection.close();
+        }
     }
 
     public void startAgain() {
+        stopped = false;
         server = listen(port);
     }
 
@@ -224,6 +230,11 @@ public final class FakeServer implements AutoCloseable {
     }
 
     private void answer(HttpServerRequest request) {
+        if (stopped) {
+            // The client has reconnected before the port was closed.
+            var unused = request.connection().close();
+            return;
+        }
         request.body().onSuccess(body -> {
             Request seen = new Request(
                     request.method().name(),

@@ -5,6 +5,8 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.google.errorprone.annotations.CanIgnoreReturnValue;
 import dev.tidemark.support.Waiting;
+import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.IntStream;
@@ -18,18 +20,23 @@ class FollowIT {
     private final FakeServer server = new FakeServer();
     private final Run run = new Run();
     private final AtomicInteger exitCode = new AtomicInteger(-1);
+    private final List<Thread> commands = new ArrayList<>();
 
     @AfterEach
     void stop() {
+        // A command would reconnect for ever, to a port that another test may get.
+        commands.forEach(Thread::interrupt);
+        Waiting.await().pollDelay(Duration.ZERO).until(() -> commands.stream().noneMatch(Thread::isAlive));
         server.close();
     }
 
     @CanIgnoreReturnValue
     private Thread follow(String... more) {
-        List<String> args = new java.util.ArrayList<>(List.of("tail", "s", "-f", "--output", "data"));
+        List<String> args = new ArrayList<>(List.of("tail", "s", "-f", "--output", "data"));
         args.addAll(List.of(more));
         Thread command = new Thread(() -> exitCode.set(run.at(server, args.toArray(String[]::new))));
         command.setDaemon(true);
+        commands.add(command);
         command.start();
         return command;
     }

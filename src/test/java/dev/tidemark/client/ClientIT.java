@@ -79,7 +79,7 @@ class ClientIT {
                     new ArrayList<>(got.stream().map(Event::text).toList());
             expected.set(1, "{   \"lines\": \"\\u00e4\"  }");
             assertEquals(expected, followed, "as they were sent, but on one line");
-            assertEquals(appended.cursor(), subscription.cursor());
+            await().until(subscription::cursor, appended.cursor()::equals);
         }
     }
 

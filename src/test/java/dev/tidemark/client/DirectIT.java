@@ -75,6 +75,12 @@ class DirectIT {
         return Answer.json(200, head + "\"members\":[" + member(member) + keys.replace("ID", Ids.text(member + 1)));
     }
 
+    /** Is silent about the other member. The client asks a second node if an owner is slow, and that node must not be faster. */
+    private Function<Request, Answer> onlyMember(int member) {
+        return request ->
+                request.uri().contains("member=" + (1 - member)) ? Answer.silence() : node(request, GENERATION);
+    }
+
     private String member(int member) {
         return "{\"member\":" + member + ",\"owner\":\"" + (member == 0 ? home : owner).url() + "\"";
     }
@@ -115,8 +121,8 @@ class DirectIT {
 
     @Test
     void ownersAreRememberedAndGetTheToken() {
-        nameOwners();
-        owner.answer(request -> node(request, GENERATION));
+        nameOwners(9_000, onlyMember(0));
+        owner.answer(onlyMember(1));
         assertEquals(List.of(1L, 2L), numbers(client.tail("s", 2)));
         assertTrue(client.tail("s", 2).complete());
         assertEquals(1, usual());
@@ -133,7 +139,7 @@ class DirectIT {
         assertTrue(first.complete());
 
         owner.startAgain();
-        owner.answer(request -> node(request, GENERATION));
+        owner.answer(onlyMember(1));
         if (first.cursor().equals("merged")) {
             nameOwners();
         }
@@ -141,8 +147,13 @@ class DirectIT {
         assertEquals(List.of(), owner.requests());
 
         skippedNs.set(Nodes.AVOID_NS);
+        home.answer(onlyMember(0));
         assertEquals(List.of(1L, 2L), numbers(client.tail("s", 2)));
-        assertEquals(2, owner.requests().size());
+        assertEquals(
+                2,
+                owner.requests().stream()
+                        .filter(request -> !request.uri().contains("member=0"))
+                        .count());
     }
 
     @Test
@@ -157,7 +168,7 @@ class DirectIT {
 
     @Test
     void aMemberThatNoNodeReachesIsLeftOutWithoutASecondWait() {
-        nameOwners(1_500, request -> request.uri().contains("member=1") ? Answer.silence() : node(request, GENERATION));
+        nameOwners(1_500, onlyMember(0));
         owner.answer(request -> Answer.silence());
         Tail tail = client.tail("s", 2);
         assertEquals(List.of(1L), numbers(tail));

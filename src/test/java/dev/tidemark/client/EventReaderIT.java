@@ -39,12 +39,27 @@ class EventReaderIT {
     private final FakeServer server = new FakeServer();
     private final TidemarkClient client =
             TidemarkClient.builder(server.url()).deadline(Waiting.DEADLINE).build();
-    private final TidemarkClient hasty =
-            TidemarkClient.builder(server.url()).deadline(Duration.ofSeconds(2)).build();
 
     @AfterEach
     void stop() {
         server.close();
+    }
+
+    /** A client whose clock jumps by {@code pause} before each retry. */
+    private TidemarkClient pausing(Duration pause) {
+        return TidemarkClient.builder(server.url()).deadline(Waiting.DEADLINE).build(new Time() {
+            private long skippedNs;
+
+            @Override
+            public long nowNs() {
+                return System.nanoTime() + skippedNs;
+            }
+
+            @Override
+            public void sleepMs(long ms) {
+                skippedNs += pause.toNanos();
+            }
+        });
     }
 
     private static String event(int i) {
@@ -223,6 +238,7 @@ class EventReaderIT {
 
     @Test
     void aProxysAnswerIsNoProblemOfOurs() {
+        TidemarkClient hasty = pausing(Waiting.DEADLINE.dividedBy(2).plusSeconds(1));
         server.answer(request -> new Answer(502, "text/html", "<h1>Bad gateway</h1>", java.util.Map.of(), false));
         TidemarkException bad = assertThrows(TidemarkException.class, () -> hasty.tail("s", 1));
         assertEquals(502, bad.status());
@@ -233,6 +249,7 @@ class EventReaderIT {
 
     @Test
     void aServerThatFallsSilentDoesNotHideWhatItSaidBefore() {
+        TidemarkClient hasty = pausing(Waiting.DEADLINE.minusSeconds(1));
         CountDownLatch over = new CountDownLatch(1);
         server.answer(request -> {
             if (server.requests().size() > 1) {

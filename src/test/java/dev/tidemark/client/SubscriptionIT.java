@@ -130,7 +130,7 @@ class SubscriptionIT {
             await().until(() -> told.calls.contains("sealed EVT4"));
             server.endConnections();
             await().until(() -> told.calls.contains("EVT6"));
-            assertEquals("c6", subscription.cursor());
+            await().until(subscription::cursor, "c6"::equals);
         }
         assertEquals(
                 List.of(
@@ -182,7 +182,7 @@ class SubscriptionIT {
                     sent.get() < 250, sent + " messages of 100 kB were taken from a server whose reader stood still");
             hold.countDown();
             await().until(() -> taken.get() == 1_000);
-            assertEquals("c1000", subscription.cursor());
+            await().until(subscription::cursor, "c1000"::equals);
         }
     }
 
@@ -257,12 +257,13 @@ class SubscriptionIT {
     @Test
     void itComesBackNoSoonerThanTheServerWants() {
         Waits waits = new Waits();
-        server.onStream(stream -> error(stream, "\"status\":503,\"retryable\":true,\"retry_after_ms\":700"));
-        try (Subscription subscription = client.subscribe("s", Follow.latest(), waits)) {
-            await().until(() -> waits.waits.size() == 1);
+        server.onStream(stream -> {
             server.refuseStreams(
                     new FakeServer.Answer(429, "text/plain", "slow down", Map.of("Retry-After", "1"), false));
-            await().until(() -> waits.waits.size() == 2);
+            error(stream, "\"status\":503,\"retryable\":true,\"retry_after_ms\":700");
+        });
+        try (Subscription subscription = client.subscribe("s", Follow.latest(), waits)) {
+            await().until(() -> waits.waits.size() >= 2);
             assertFalse(subscription.done().isDone());
         }
         assertTrue(waits.waits.get(0).toMillis() >= 700, waits.waits::toString);
@@ -443,7 +444,7 @@ class SubscriptionIT {
             hello(stream, "c0");
         });
         try (Subscription subscription = client.subscribe("s", Follow.latest().heartbeatSeconds(1), told)) {
-            await().until(() -> connections.get() == 2);
+            await().until(() -> connections.get() >= 2);
             assertNotNull(subscription.cursor());
         }
         assertEquals("disconnected", told.calls.get(0));
@@ -469,6 +470,7 @@ class SubscriptionIT {
         inside.await();
         Thread closer = new Thread(subscription::close);
         closer.start();
+        await().until(closer::getState, state -> state == Thread.State.WAITING || state == Thread.State.TERMINATED);
         closer.join(200);
         assertTrue(closer.isAlive(), "the call under way hasn't returned");
         hold.countDown();

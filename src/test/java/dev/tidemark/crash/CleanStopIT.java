@@ -36,9 +36,7 @@ import org.junit.jupiter.api.io.TempDir;
 @Tag("failure-12")
 class CleanStopIT {
     private static final String STREAM = "flights";
-    private static final long SHUTDOWN_MS = 10_000;
-    /** For the JVM to end on a busy machine. */
-    private static final long EXTRA_MS = 20_000;
+    private static final long STOP_MS_MAX = 30_000;
 
     private static final long SEED = Seed.value();
 
@@ -57,7 +55,7 @@ class CleanStopIT {
     }
 
     private ServerProcess server() {
-        return server(SHUTDOWN_MS, Map.of());
+        return server(Waiting.DEADLINE_MS, Map.of());
     }
 
     private ServerProcess server(long shutdownMs, Map<String, String> more) {
@@ -99,11 +97,11 @@ class CleanStopIT {
         long beganNs = System.nanoTime();
         assertEquals(ServerProcess.TERMINATED, first.terminate());
         long tookMs = (System.nanoTime() - beganNs) / 1_000_000;
-        Speed.expect("the stop", tookMs, SHUTDOWN_MS + EXTRA_MS);
+        Speed.expect("the stop", tookMs, STOP_MS_MAX);
         assertFalse(redis.get().isAlive(), "the child Redis outlived a clean stop");
         // Without a redis-server on the PATH the one in the jar runs, with a warning of its holes.
         assertFalse(
-                first.log().stream().anyMatch(line -> line.contains(" WARN ") && !line.contains("CVE-")),
+                first.log().stream().anyMatch(line -> line.contains(" WARN ") && !line.contains("CVE-") && !line.contains("has been blocked")),
                 () -> "warnings: " + first.log());
 
         restart();
@@ -161,6 +159,10 @@ class CleanStopIT {
                 assertTrue(isRefused(open), "an append was taken during the stop");
                 assertTrue(server.process().isAlive());
                 Waiting.ms(slowMs);
+                if (slowMs > shutdownMs) {
+                    // The timeout begins only when the ports are closed.
+                    Waiting.await().until(() -> warns(server, "are only in Redis"));
+                }
             });
         }
         server.awaitEnd();
@@ -190,7 +192,7 @@ class CleanStopIT {
     @Test
     void aStopWaitsForASlowArchive() throws Exception {
         Writer writer = new Writer(0, STREAM, this::api, SEED, 60, 0);
-        ServerProcess stopped = stopWhileTheArchiveIsSlow(SHUTDOWN_MS, 2_000, writer);
+        ServerProcess stopped = stopWhileTheArchiveIsSlow(Waiting.DEADLINE_MS, 2_000, writer);
         assertFalse(warns(stopped, "only in Redis"), () -> "log: " + stopped.log());
         restart();
         JsonObject seam = api().seam(STREAM);

@@ -33,6 +33,8 @@ import org.junit.jupiter.api.io.TempDir;
 @Tag("failure-15")
 class FailoverIT {
     private static final String STREAM = "flights";
+    /** Time without a replica after which a server acknowledges all the same. */
+    private static final long REPLICA_MISSING_MS = 3_000;
 
     private final List<AutoCloseable> toClose = new ArrayList<>();
 
@@ -129,13 +131,15 @@ class FailoverIT {
         assertEquals(201, plain.server.api().put("orders", "{\"adopt\":{}}").status());
         plain.awaitOrders("{\"n\":\"1\"}");
 
+        String beforeCut = replicated.lastAcked();
+        long cutNs = System.nanoTime();
         Signals.send("STOP", replica.pid());
         // Else the replica would still find in its socket what it missed.
         primary.ask("CLIENT", "KILL", "TYPE", "replica");
         plain.awaitAcked();
         primary.kill();
         String lastOfPlain = plain.lastAcked();
-        String lastOfReplicated = replicated.lastAcked();
+        String lastOfReplicated = sinceMs(cutNs) < REPLICA_MISSING_MS ? replicated.lastAcked() : beforeCut;
         Signals.send("CONT", replica.pid());
         long killedNs = System.nanoTime();
 

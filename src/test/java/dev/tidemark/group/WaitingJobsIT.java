@@ -88,7 +88,8 @@ class WaitingJobsIT {
             assertEquals(1, socket.settledAndEvent().getInteger("data"));
         }
         assertEquals("scheduled", group.pending("").get(0).getString("state"));
-        assertTrue(SERVER.api()
+        // A scrape leaves out the groups that report late.
+        Waiting.await().until(() -> SERVER.api()
                 .get("/metrics")
                 .text()
                 .lines()

@@ -146,9 +146,14 @@ class ClientScenariosIT {
     private static void outlastToken(Driver client, ThrowingConsumer<Path> begin) throws Throwable {
         String token = server.token(4);
         Path file = Files.writeString(newPath(), token);
+        Runnable renew = () -> assertDoesNotThrow(() ->
+                Files.move(Files.writeString(newPath(), server.lastingToken), file, StandardCopyOption.ATOMIC_MOVE));
+        // The token may expire before the first line.
+        client.proxy.beforeUnauthorized = renew;
         begin.accept(file);
         client.awaitFirstLine();
-        Files.move(Files.writeString(newPath(), server.lastingToken), file, StandardCopyOption.ATOMIC_MOVE);
+        renew.run();
+        client.proxy.beforeUnauthorized = null;
         await().until(() -> server.status("any", token) == 401);
     }
 

@@ -16,6 +16,8 @@ final class FaultyProxy extends TcpProxy {
     private static final int KEPT_CHARS = 32 << 10;
 
     volatile boolean losesAll;
+    /** Runs before the client gets a response that contains "401"; null for nothing. */
+    volatile Runnable beforeUnauthorized;
 
     private final Supplier<String> serverUrl;
     private final AtomicReference<Loss> planned = new AtomicReference<>();
@@ -75,6 +77,10 @@ final class FaultyProxy extends TcpProxy {
                     && planned.compareAndSet(loss, null)) {
                 loss.meanwhile().run();
                 return;
+            }
+            Runnable before = beforeUnauthorized;
+            if (before != null && new String(buffer, 0, length, StandardCharsets.ISO_8859_1).contains("401")) {
+                before.run();
             }
             client.getOutputStream().write(buffer, 0, length);
             responseBytes.addAndGet(length);

@@ -191,12 +191,15 @@ class ClusterStatusIT {
         assertFalse(interim.getBoolean("settled") || interim.getBoolean("complete"));
         assertShows("problem: node-2: its process has ended", "node-2 +dead", "node-\\d \\(interim\\)");
         List<Api> living = List.of(asked, cluster.nodes().get(1).api());
-        assertEquals(
+        // The two shards are taken over one by one.
+        Waiting.await().untilAsserted(() -> {
+            assertEquals(
                 2,
                 living.stream()
                         .mapToDouble(node -> Api.figure(node.get("/metrics").text(), "tidemark_cluster_shards_interim"))
                         .sum());
         living.forEach(node -> assertEquals(200, node.get("/health/settled").status()));
+        });
 
         cluster.returnTier();
         assertEquals(0, run("wait", "--nodes", "2").exit());
