@@ -48,7 +48,7 @@ public final class Intake extends ChannelDuplexHandler {
     /** Largest response that needs no room of its own, because it soon lies in the socket. */
     private static final int SMALL_BYTES_MAX = 64 << 10;
 
-    private final Channel channel;
+    final Channel channel;
     private final Runnable afterInput;
     private final ConnectionMemory memory;
     private final ConnectionMemory.Share share;
@@ -67,7 +67,11 @@ public final class Intake extends ChannelDuplexHandler {
     /** Writes in place of Netty after the input has ended, where that is necessary. */
     private @Nullable HalfClosedOutput halfClosed;
 
+    /** Shows that a client takes its output, also if that is refilled at once. */
+    int writabilityChanges;
+
     private boolean turnIsDue;
+
     private boolean requestBegun;
     /** Steps of decoding in this turn. */
     private int steps;
@@ -183,6 +187,8 @@ public final class Intake extends ChannelDuplexHandler {
 
     @Override
     public void channelWritabilityChanged(ChannelHandlerContext here) {
+        writabilityChanges++;
+
         count();
         here.fireChannelWritabilityChanged();
         if (channel.isWritable()) {

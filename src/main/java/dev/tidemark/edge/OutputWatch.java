@@ -9,10 +9,14 @@ public final class OutputWatch {
     private static final int STALL_PONGS = 15;
 
     private final Channel channel;
+    private final Intake intake;
+
     private final long pingMs;
     private final long pongMs;
     /** Time since when too much has waited for the client; 0 if that isn't so. */
     private long fullSinceNs;
+
+    private int writabilityChanges;
 
     private @Nullable TcpLiveness pulse;
 
@@ -20,8 +24,9 @@ public final class OutputWatch {
      * @param pingMs time between two looks at the client's machine, times 8
      * @param pongMs time without any answer after which the client's machine is lost
      */
-    public OutputWatch(Channel channel, long pingMs, long pongMs) {
-        this.channel = channel;
+    public OutputWatch(Intake intake, long pingMs, long pongMs) {
+        this.channel = intake.channel;
+        this.intake = intake;
         this.pingMs = pingMs;
         this.pongMs = pongMs;
     }
@@ -46,7 +51,9 @@ public final class OutputWatch {
         boolean full = !channel.isWritable();
         if (!full) {
             fullSinceNs = 0;
-        } else if (fullSinceNs == 0) {
+        } else if (fullSinceNs == 0 || writabilityChanges != intake.writabilityChanges) {
+            writabilityChanges = intake.writabilityChanges;
+
             fullSinceNs = nowNs;
         }
         if (!full && !answering) {

@@ -44,6 +44,20 @@ class IntakeTest {
         channel.pipeline().addLast(intake, new FrameDecoder(false, intake), turns);
     }
 
+    @Test
+    void aClientWhoseOutputIsRefilledBetweenTwoLooksIsStuckOnlyOnceItStopsReading() {
+        OutputWatch watch = new OutputWatch(channel.pipeline().get(Intake.class), 1_000, 1_000);
+        long stallNs = OutputWatch.stallMs(1_000) * 1_000_000;
+        for (int look = 1; look <= 3; look++) {
+            channel.flush();
+            var unused = channel.write(Unpooled.wrappedBuffer(new byte[100_000]));
+            assertFalse(watch.isStuck(true, true, look * stallNs));
+            assertTrue(watch.isFull());
+        }
+        assertFalse(watch.isStuck(true, true, 4 * stallNs - 1));
+        assertTrue(watch.isStuck(true, true, 4 * stallNs));
+    }
+
     /** Counts what is decoded in one turn of the event loop. */
     private static final class TurnWatch extends ChannelInboundHandlerAdapter {
         private int inThisTurn;

@@ -61,6 +61,7 @@ final class ConsumeRun implements Handler {
         Runtime.getRuntime().addShutdownHook(atStop);
         try {
             worker.done().join();
+
         } catch (CompletionException e) {
             throw e.getCause() instanceof TidemarkException end ? failure(end) : e;
         } finally {

@@ -70,7 +70,7 @@ public final class ClientConnection implements Connections.Peer {
         identity = address + "#" + NUMBERS.incrementAndGet();
         sinceNs = clock.monotonicNs();
         intake = new Intake(channel, connections, this::inputEnded);
-        output = new OutputWatch(channel, timeouts.pingMs(), timeouts.pongMs());
+        output = new OutputWatch(intake, timeouts.pingMs(), timeouts.pongMs());
     }
 
     /** Name of the client's connection: {@code address#number}. */

@@ -99,8 +99,9 @@ public final class RespConnection implements Connections.Peer, RequestDecoder.Re
         memory = ofEdge.connections.memory;
         output = socket.channelHandlerContext();
         channel = output.channel();
-        watch = new OutputWatch(channel, ofEdge.pingMs, ofEdge.pingMs);
         intake = new Intake(channel, ofEdge.connections, this::inputEnded);
+        watch = new OutputWatch(intake, ofEdge.pingMs, ofEdge.pingMs);
+
         commands = memory.clients.lease(MemoryUse.COMMANDS);
         large = new LargeRequest(
                 ofEdge.bodies, ofEdge.clock, () -> context.runOnContext(here -> take(LargeRequest.noRoom())));
