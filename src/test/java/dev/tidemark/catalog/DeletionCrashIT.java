@@ -122,7 +122,9 @@ class DeletionCrashIT {
         } else {
             assertEquals(404, status, hint);
         }
-        await(hint).ignoreExceptionsInstanceOf(UncheckedIOException.class).untilAsserted(() -> assertEquals(List.of(), traces(stream)));
+        await(hint)
+                .ignoreExceptionsInstanceOf(UncheckedIOException.class)
+                .untilAsserted(() -> assertEquals(List.of(), traces(stream)));
         assertEquals(201, SERVER.api().append(stream, List.of("1")).status(), hint);
         assertEquals(List.of("1"), SERVER.api().payloads(Api.stream(stream) + "/events"), hint);
         assertEquals(204, SERVER.api().delete(stream).status(), hint);

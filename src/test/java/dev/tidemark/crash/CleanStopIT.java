@@ -101,7 +101,10 @@ class CleanStopIT {
         assertFalse(redis.get().isAlive(), "the child Redis outlived a clean stop");
         // Without a redis-server on the PATH the one in the jar runs, with a warning of its holes.
         assertFalse(
-                first.log().stream().anyMatch(line -> line.contains(" WARN ") && !line.contains("CVE-") && !line.contains("has been blocked")),
+                first.log().stream()
+                        .anyMatch(line -> line.contains(" WARN ")
+                                && !line.contains("CVE-")
+                                && !line.contains("has been blocked")),
                 () -> "warnings: " + first.log());
 
         restart();

@@ -89,11 +89,12 @@ class WaitingJobsIT {
         }
         assertEquals("scheduled", group.pending("").get(0).getString("state"));
         // A scrape leaves out the groups that report late.
-        Waiting.await().until(() -> SERVER.api()
-                .get("/metrics")
-                .text()
-                .lines()
-                .anyMatch(line -> line.matches("tidemark_group_scheduled_events.*socket.* 1(\\.0)?")));
+        Waiting.await()
+                .until(() -> SERVER.api()
+                        .get("/metrics")
+                        .text()
+                        .lines()
+                        .anyMatch(line -> line.matches("tidemark_group_scheduled_events.*socket.* 1(\\.0)?")));
         assertEquals(
                 "delay",
                 expect(400, group.post("postpone", "{'consumer':'a','ids':[],'delay':'367d'}"))

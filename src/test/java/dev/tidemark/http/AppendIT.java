@@ -28,7 +28,8 @@ import org.junit.jupiter.api.Test;
 
 /** Appends over HTTP: answers, bodies, and the manners of HTTP. */
 class AppendIT {
-    private final EdgeFixture edge = new EdgeFixture(EdgeFixture.options(EdgeFixture.SMALL, EdgeFixture.SHORT)).paused();
+    private final EdgeFixture edge =
+            new EdgeFixture(EdgeFixture.options(EdgeFixture.SMALL, EdgeFixture.SHORT)).paused();
 
     @AfterEach
     void close() {

@@ -36,7 +36,11 @@ class CompressionIT {
 
     CompressionIT(boolean forwards) {
         edge = new EdgeFixture(
-                EdgeFixture.options(EdgeFixture.SMALL, HttpOptions.Timeouts.DEFAULT), 64L << 20, 1_000, forwards).paused();
+                        EdgeFixture.options(EdgeFixture.SMALL, HttpOptions.Timeouts.DEFAULT),
+                        64L << 20,
+                        1_000,
+                        forwards)
+                .paused();
     }
 
     @AfterEach

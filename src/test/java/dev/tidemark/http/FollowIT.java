@@ -36,11 +36,12 @@ import org.junit.jupiter.api.Test;
 /** Following over WebSocket and as an event stream. */
 class FollowIT {
     private final EdgeFixture edge = new EdgeFixture(EdgeFixture.options(
-            EdgeFixture.SMALL,
-            new HttpOptions.Timeouts(2_000, 700, 500, 15_000, 20_000, 20_000, 1_000, 0, 20_000),
-            List.of(),
-            List.of(),
-            64 << 10)).paused();
+                    EdgeFixture.SMALL,
+                    new HttpOptions.Timeouts(2_000, 700, 500, 15_000, 20_000, 20_000, 1_000, 0, 20_000),
+                    List.of(),
+                    List.of(),
+                    64 << 10))
+            .paused();
 
     @AfterEach
     void close() {

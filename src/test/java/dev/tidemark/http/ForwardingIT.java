@@ -44,21 +44,22 @@ class ForwardingIT {
     private static final String PAGE = "http://page.example";
 
     private final EdgeFixture edge = new EdgeFixture(
-            new HttpOptions(
-                    "127.0.0.1",
-                    0,
-                    List.of(),
-                    List.of(PAGE),
-                    EdgeFixture.SMALL,
-                    8192,
-                    1 << 20,
-                    true,
-                    null,
-                    HttpOptions.Timeouts.DEFAULT,
-                    false),
-            64L << 20,
-            1_000,
-            true).paused();
+                    new HttpOptions(
+                            "127.0.0.1",
+                            0,
+                            List.of(),
+                            List.of(PAGE),
+                            EdgeFixture.SMALL,
+                            8192,
+                            1 << 20,
+                            true,
+                            null,
+                            HttpOptions.Timeouts.DEFAULT,
+                            false),
+                    64L << 20,
+                    1_000,
+                    true)
+            .paused();
     private final BlockingQueue<NetSocket> asked = new LinkedBlockingQueue<>();
     private final Semaphore closed = new Semaphore(0);
 

@@ -19,7 +19,8 @@ import org.junit.jupiter.api.Test;
 class HalfClosedIT {
     private static final String NDJSON = "Accept: application/x-ndjson";
 
-    private final EdgeFixture edge = new EdgeFixture(EdgeFixture.options(EdgeFixture.SMALL, EdgeFixture.SHORT)).paused();
+    private final EdgeFixture edge =
+            new EdgeFixture(EdgeFixture.options(EdgeFixture.SMALL, EdgeFixture.SHORT)).paused();
 
     @AfterEach
     void close() {

@@ -308,7 +308,9 @@ class WindowIT {
                         .findFirst()
                         .orElseThrow()
                         .getLong("at");
-                assertTrue(id > now - 10_000 && id < System.currentTimeMillis() + 10_000, "seed " + seed + ": " + time + " is at " + id);
+                assertTrue(
+                        id > now - 10_000 && id < System.currentTimeMillis() + 10_000,
+                        "seed " + seed + ": " + time + " is at " + id);
             } else {
                 assertEquals(422, answer.status(), time + ": " + answer.text());
                 JsonArray accepted = answer.json().getJsonArray("accepted");

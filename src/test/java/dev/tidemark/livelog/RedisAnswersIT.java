@@ -338,8 +338,7 @@ final class RedisAnswersIT {
             }
         };
         RedisSettings settings = RealLiveLog.patient(redis.address()).withReplicas(1, true);
-        try (RealLiveLog strict =
-                new RealLiveLog(settings, RealLiveLog.OWNER, clock)) {
+        try (RealLiveLog strict = new RealLiveLog(settings, RealLiveLog.OWNER, clock)) {
             assertNotNull(await(strict.log().open(false)));
             StripeAppender its = strict.appender();
             Future<Void> open = strict.onLoop(() -> its.append(stripe, List.of(event(1))));

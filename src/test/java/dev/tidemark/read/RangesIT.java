@@ -244,7 +244,8 @@ class RangesIT {
                 int stored = known.get(known.size() - 1).getInteger("n");
                 assertConsecutive(0, stored, "from=" + (began - 1_000));
                 // An append that is under way may still add events after the last acknowledged one.
-                long acknowledgedMs = EventId.parse(known.get(known.size() - 1).getString("last")).ms();
+                long acknowledgedMs = EventId.parse(known.get(known.size() - 1).getString("last"))
+                        .ms();
                 long middle = Math.min(began + (now - began) / 2, acknowledgedMs);
                 List<JsonObject> before = api().events("/v1/streams/times/events?from=0&to=" + middle);
                 List<JsonObject> behind = api().events("/v1/streams/times/events?from=" + middle + "&to=" + now);

@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.tidemark.archive.ArchiveException;
+import dev.tidemark.archive.Trees;
 import dev.tidemark.archive.data.Disk;
 import dev.tidemark.archive.store.StreamArchive;
 import dev.tidemark.cluster.LocalShards;
@@ -637,7 +638,7 @@ class ShardIT {
 
     private Path preparedRecord(String stream) throws IOException {
         try (Stream<Path> files =
-                Files.walk(data.resolve("next/shard-0/2/archive").resolve(stream))) {
+                Trees.walk(data.resolve("next/shard-0/2/archive").resolve(stream))) {
             return files.filter(file -> file.endsWith("stream.json")).findAny().orElseThrow();
         }
     }

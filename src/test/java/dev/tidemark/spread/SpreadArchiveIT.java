@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNotEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import dev.tidemark.archive.Trees;
 import dev.tidemark.archive.data.Disk;
 import dev.tidemark.event.id.EventId;
 import dev.tidemark.event.id.StreamName;
@@ -205,7 +206,7 @@ class SpreadArchiveIT {
 
     private static long marksOfPruning(String stream, int member) throws IOException {
         try (Stream<Path> files =
-                Files.walk(folderOf(stream, member).resolve("s").resolve(stream))) {
+                Trees.walk(folderOf(stream, member).resolve("s").resolve(stream))) {
             return files.filter(file -> file.toString().contains("/pruned/")).count();
         }
     }

@@ -1,6 +1,7 @@
 package dev.tidemark.support;
 
 import dev.tidemark.archive.ArchiveFiles;
+import dev.tidemark.archive.Trees;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.charset.StandardCharsets;
@@ -18,7 +19,7 @@ public final class RollFileBytes {
 
     /** All roll files, oldest first. */
     public static List<Path> all(Path data) {
-        try (Stream<Path> files = Files.walk(data.resolve("archive"))) {
+        try (Stream<Path> files = Trees.walk(data.resolve("archive"))) {
             return files.filter(file -> file.toString().endsWith(".cq4"))
                     .sorted()
                     .toList();

@@ -117,7 +117,7 @@ public final class RunningServer implements BeforeAllCallback, AfterAllCallback 
     /** What lies beside the data directory and above it, where nothing may be. */
     public List<String> outside() {
         Path top = Objects.requireNonNull(root);
-        try (Stream<Path> all = Files.walk(top)) {
+        try (Stream<Path> all = Trees.walk(top)) {
             return all.filter(path -> !path.startsWith(data()) && !data().startsWith(path))
                     .map(Path::toString)
                     .toList();
@@ -127,7 +127,7 @@ public final class RunningServer implements BeforeAllCallback, AfterAllCallback 
     }
 
     public static List<String> files(Path data) {
-        try (Stream<Path> all = Files.walk(data)) {
+        try (Stream<Path> all = Trees.walk(data)) {
             return all.map(path -> data.relativize(path).toString().replace('\\', '/'))
                     .filter(path -> !path.isEmpty() && !path.startsWith("redis"))
                     .sorted()

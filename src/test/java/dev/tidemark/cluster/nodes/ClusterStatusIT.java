@@ -194,11 +194,12 @@ class ClusterStatusIT {
         // The two shards are taken over one by one.
         Waiting.await().untilAsserted(() -> {
             assertEquals(
-                2,
-                living.stream()
-                        .mapToDouble(node -> Api.figure(node.get("/metrics").text(), "tidemark_cluster_shards_interim"))
-                        .sum());
-        living.forEach(node -> assertEquals(200, node.get("/health/settled").status()));
+                    2,
+                    living.stream()
+                            .mapToDouble(
+                                    node -> Api.figure(node.get("/metrics").text(), "tidemark_cluster_shards_interim"))
+                            .sum());
+            living.forEach(node -> assertEquals(200, node.get("/health/settled").status()));
         });
 
         cluster.returnTier();

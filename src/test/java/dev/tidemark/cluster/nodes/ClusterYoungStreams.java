@@ -1,5 +1,6 @@
 package dev.tidemark.cluster.nodes;
 
+import dev.tidemark.archive.Trees;
 import dev.tidemark.backend.ShardMap;
 import dev.tidemark.event.id.StreamName;
 import dev.tidemark.support.Waiting;
@@ -12,7 +13,6 @@ import dev.tidemark.support.load.ProducerWriter;
 import dev.tidemark.support.load.Seen;
 import io.vertx.core.json.JsonObject;
 import java.io.IOException;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -72,7 +72,7 @@ final class ClusterYoungStreams implements AutoCloseable {
     }
 
     private long queuesInTier() throws IOException {
-        try (Stream<Path> files = Files.walk(cluster.tier())) {
+        try (Stream<Path> files = Trees.walk(cluster.tier())) {
             return files.map(cluster.tier()::relativize)
                     .filter(file -> file.toString().matches(".*/s/[^/]*shared[^/]*/.*\\.json"))
                     .map(file -> file.getName(0))

@@ -3,6 +3,7 @@ package dev.tidemark.cluster.nodes;
 import static org.junit.jupiter.api.Assertions.assertAll;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
+import dev.tidemark.archive.Trees;
 import dev.tidemark.support.ServerProcess;
 import dev.tidemark.support.Waiting;
 import dev.tidemark.support.client.Api;
@@ -56,7 +57,7 @@ class DefaultLagsIT {
 
     /** The objects of the shared queues in the tier. */
     private List<String> queueObjects() throws IOException {
-        try (Stream<Path> all = Files.walk(dir.resolve("tier"))) {
+        try (Stream<Path> all = Trees.walk(dir.resolve("tier"))) {
             return all.filter(Files::isRegularFile)
                     .map(file -> dir.relativize(file).toString())
                     .filter(name -> name.contains("shared"))

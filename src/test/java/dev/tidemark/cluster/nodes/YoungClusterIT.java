@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import dev.tidemark.archive.Trees;
 import dev.tidemark.server.OfflineRestore;
 import dev.tidemark.support.ServerProcess;
 import dev.tidemark.support.Waiting;
@@ -13,7 +14,6 @@ import dev.tidemark.support.cluster.LocalCluster;
 import dev.tidemark.tier.DirectoryStore;
 import dev.tidemark.tier.ObjectStore;
 import java.io.IOException;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.HashMap;
 import java.util.List;
@@ -61,7 +61,7 @@ class YoungClusterIT {
     }
 
     private List<String> inTier(String part) throws IOException {
-        try (Stream<Path> all = Files.walk(dir.resolve("tier"))) {
+        try (Stream<Path> all = Trees.walk(dir.resolve("tier"))) {
             return all.map(file -> dir.relativize(file).toString())
                     .filter(name -> name.contains(part))
                     .toList();

@@ -4,6 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import dev.tidemark.archive.Trees;
 import dev.tidemark.support.Command;
 import dev.tidemark.support.ServerProcess;
 import dev.tidemark.support.Waiting;
@@ -82,7 +83,7 @@ class JournalsIT {
 
     /** The files of journals whose paths end with a pattern, oldest first. */
     private List<Path> files(String place, String ending) throws IOException {
-        try (Stream<Path> all = Files.walk(dir.resolve(place))) {
+        try (Stream<Path> all = Trees.walk(dir.resolve(place))) {
             return all.filter(file -> file.toString().matches(".*[%!]1fgroups.*" + ending))
                     .sorted()
                     .toList();

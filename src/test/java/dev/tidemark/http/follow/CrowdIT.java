@@ -45,7 +45,7 @@ class CrowdIT {
                 fast.add(crowd.join("s", "", Crowd.Pace.FAST));
             }
             Crowd.Member stalled = crowd.join("s", "", Crowd.Pace.STALLED);
-                        long joinedNs = System.nanoTime();
+            long joinedNs = System.nanoTime();
             Crowd.Member slow = crowd.join("s", "", Crowd.Pace.SLOW);
             crowd.await("hello", fast, Crowd.Member::greeted);
             long events = load(api, crowd);
@@ -74,7 +74,7 @@ class CrowdIT {
             // Once a loop; now and then for some that were a moment behind.
             assertTrue(encoded / events < 8, "encoded " + encoded + " for " + events);
             assertTrue(waitingMax <= WAITING_BYTES_MAX, "waiting " + waitingMax);
-                        assertEquals(0, stalled.events(), stalled::toString);
+            assertEquals(0, stalled.events(), stalled::toString);
             // The slow one takes a message a second, and a message may have several events.
             assertTrue(slow.events() < (System.nanoTime() - joinedNs) / 1e9 + 30, slow::toString);
 

@@ -4,6 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNotEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import dev.tidemark.archive.Trees;
 import dev.tidemark.event.id.EventId;
 import dev.tidemark.event.id.Position;
 import dev.tidemark.support.ServerProcess;
@@ -234,7 +235,7 @@ class AuditIT {
     }
 
     private List<Path> rollFiles() throws IOException {
-        try (Stream<Path> all = Files.walk(dir.resolve("data/archive"))) {
+        try (Stream<Path> all = Trees.walk(dir.resolve("data/archive"))) {
             return all.filter(path -> path.toString().endsWith(".cq4")).sorted().toList();
         }
     }

@@ -3,6 +3,7 @@ package dev.tidemark.server.health;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import dev.tidemark.archive.Trees;
 import dev.tidemark.livelog.RedisProcess;
 import dev.tidemark.support.Command;
 import dev.tidemark.support.ServerProcess;
@@ -61,7 +62,7 @@ class HealthWarningsIT {
             server.terminate();
         }
         Path file;
-        try (Stream<Path> files = Files.walk(data.resolve("archive"))) {
+        try (Stream<Path> files = Trees.walk(data.resolve("archive"))) {
             file = files.filter(each -> each.toString().endsWith(".cq4"))
                     .findAny()
                     .orElseThrow();

@@ -4,6 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import dev.tidemark.archive.Trees;
 import dev.tidemark.livelog.RedisProcess;
 import dev.tidemark.support.ServerProcess;
 import dev.tidemark.support.Signals;
@@ -79,7 +80,7 @@ class InterimIT {
     }
 
     private boolean hasInTier(String part) throws IOException {
-        try (Stream<Path> all = Files.walk(dir.resolve("tier"))) {
+        try (Stream<Path> all = Trees.walk(dir.resolve("tier"))) {
             return all.anyMatch(file -> dir.relativize(file).toString().contains(part));
         }
     }

@@ -17,11 +17,13 @@ import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicReference;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /** The HTTP API as a client sees it, with nothing of the server in it but its description. */
 public final class Api {
+    private static final AtomicReference<String> LAST_REFUSAL = new AtomicReference<>("");
 
     private final HttpClient client = HttpClient.newHttpClient();
     private final String url;
@@ -77,7 +79,12 @@ public final class Api {
     /** Takes an answer. Every exchange must be as {@code /openapi.yaml} says. */
     private static Answer answer(HttpRequest request, HttpResponse<byte[]> response) {
         ApiDocument.SHIPPED.check(request, response);
-        return new Answer(response.statusCode(), response);
+        Answer answer = new Answer(response.statusCode(), response);
+        // Most assertions show only the status, and the server doesn't log why it was unavailable.
+        if (answer.status() == 503 && !answer.text().equals(LAST_REFUSAL.getAndSet(answer.text()))) {
+            System.out.println(request + ": " + answer.text());
+        }
+        return answer;
     }
 
     public HttpRequest.Builder request(String path) {

@@ -4,6 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import dev.tidemark.archive.Trees;
 import dev.tidemark.archive.data.Disk;
 import dev.tidemark.support.ServerProcess;
 import dev.tidemark.support.Speed;
@@ -179,7 +180,7 @@ class ObjectStorageIT {
 
     /** Number of roll files of all archives. */
     private long files() throws IOException {
-        try (Stream<Path> files = Files.walk(dir.resolve("data").resolve("archive"))) {
+        try (Stream<Path> files = Trees.walk(dir.resolve("data").resolve("archive"))) {
             return files.filter(file -> file.toString().endsWith(".cq4")).count();
         }
     }
