@@ -943,6 +943,7 @@ paths:
                   member: {type: object, description: Only there in a member of a spread stream.}
                   key_ends: {type: object, description: 'Only there in an adopted stream, for the ends that its events don''t show.'}
                   losses: {type: array, items: {type: object}, description: 'The newest gap of each stripe that has had one.'}
+                  erasure: {type: object, description: Only there if events were erased.}
                   after_loss: {type: integer, format: int64, description: 'Marks a suspected loss from before the creation, which doesn''t concern this stream.'}
                   events_format: {type: integer, format: int64, description: 'The data format that the events need, if the settings don''t tell it.'}
                   adopt:

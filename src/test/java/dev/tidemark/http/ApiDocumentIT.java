@@ -38,10 +38,14 @@ class ApiDocumentIT {
                 "public, max-age=300",
                 served.response().headers().firstValue("cache-control").orElseThrow());
         RandomRequests requests = new RandomRequests(new ApiDocument(served.text()), SEED);
-        // Few random appends have all their parameters right, so most requests would find no stream.
-        List.of("a", "b", "c/d", "grün").forEach(stream -> learn(requests, api.append(stream, List.of("1"))));
+
         int good = 0;
         for (int i = 0; i < REQUESTS; i++) {
+            if (i % 300 == 0) {
+                // Few random appends have all their parameters right, so most requests would find no stream.
+                List.of("a", "b", "c/d", "grün").forEach(stream -> learn(requests, api.append(stream, List.of("1"))));
+            }
+
             try {
                 Api.Answer answer = api.send(requests.next(api));
                 assertTrue(answer.status() < 500, () -> answer.response() + ": " + answer.text());
@@ -52,6 +56,15 @@ class ApiDocumentIT {
             }
         }
         assertTrue(good > REQUESTS / 5, "only " + good + " were good, -Dtidemark.seed=" + SEED);
+    }
+
+    @Test
+    void theRecordOfAStreamWithAnErasureIsAsTheDocumentSays() {
+        Api api = SERVER.api();
+        String id = api.append("erased", List.of("1")).json().getString("last");
+        Api.Answer erased =
+                api.send(api.request(Api.stream("erased") + "/events/" + id).DELETE());
+        assertTrue(api.get(Api.stream("erased") + "/record").json().containsKey("erasure"), erased::text);
     }
 
     private static void learn(RandomRequests requests, Api.Answer answer) {
