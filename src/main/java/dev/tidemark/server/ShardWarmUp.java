@@ -64,13 +64,17 @@ final class ShardWarmUp {
                 .compose(vertx::undeploy);
     }
 
-    /** Opens a port on loopback that leads to one shard alone. Only the token of the edges counts there, unless the node is open to all. */
+    /**
+     * Opens a port on loopback that leads to one shard alone. Only the token of the edges counts there: clients may still call a stopped
+     * server at that port, and their events would be acknowledged and thrown away.
+     */
     static Future<Edges> listen(NodeShards node, HostedShard started) {
-        Vertx vertx = node.vertx();
-        Clock clock = node.clock();
-        AccessControl access =
-                node.configuration().isOpen() ? AccessControl.open(vertx, clock) : AccessControl.closed(vertx, clock);
-        Edges edges = new Edges(vertx, node.configuration(), access, ClientMemory.unlimited(), clock);
+        return listen(node, started, AccessControl.closed(node.vertx(), node.clock()));
+    }
+
+    static Future<Edges> listen(NodeShards node, HostedShard started, AccessControl access) {
+        Edges edges = new Edges(node.vertx(), node.configuration(), access, ClientMemory.unlimited(), node.clock());
+
         return edges.deployOnLoopback(started.shard().backend(node.health(started)))
                 .map(edges);
     }

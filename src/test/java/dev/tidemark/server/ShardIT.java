@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import dev.tidemark.access.AccessControl;
 import dev.tidemark.archive.ArchiveException;
 import dev.tidemark.archive.Trees;
 import dev.tidemark.archive.data.Disk;
@@ -143,7 +144,8 @@ class ShardIT {
         void start(long epoch) {
             await(shards.start(0, epoch, false));
             api = new Api("http://127.0.0.1:"
-                    + await(ShardWarmUp.listen(node, shards.server(0))).port());
+                    + await(ShardWarmUp.listen(node, shards.server(0), AccessControl.open(vertx, clock)))
+                            .port());
         }
 
         Future<Void> warmUp(String name) {
@@ -196,7 +198,8 @@ class ShardIT {
         Host host = owner(1);
         await(host.shards.start(1, 1, false));
         Api other = new Api("http://127.0.0.1:"
-                + await(ShardWarmUp.listen(host.node, host.shards.server(1))).port());
+                + await(ShardWarmUp.listen(host.node, host.shards.server(1), AccessControl.open(vertx, clock)))
+                        .port());
         assertEquals(201, host.api.put("cached", "{\"tail_capacity\":10000}").status());
         String event = '"' + "x".repeat(10_000) + '"';
         ConditionFactory retried = Waiting.await().pollDelay(Duration.ZERO);
@@ -341,6 +344,20 @@ class ShardIT {
         var unused = owner(1);
         assertTrue(new BackupCheck(new DirectoryStore(data.resolve("tier/shard-0"))).isOfShard());
         assertFalse(new BackupCheck(new DirectoryStore(data.resolve("tier"))).isOfShard());
+    }
+
+    @Test
+    void thePortOfAWarmUpRefusesStrayClientsAlthoughTheNodeIsOpenToAll() throws IOException {
+        Host host = owner(1);
+        assertTrue(host.node.configuration().isOpen());
+        Edges edges = await(ShardWarmUp.listen(host.node, host.shards.server(0)));
+        Api api = new Api("http://127.0.0.1:" + edges.port());
+        HttpRequest.Builder append = api.many("p", 0, List.of(Api.envelope("orders", 1)));
+        assertEquals(401, api.send(append).status());
+        assertEquals(
+                201,
+                api.send(append.header("Authorization", "Bearer " + edges.ownToken()))
+                        .status());
     }
 
     @Test

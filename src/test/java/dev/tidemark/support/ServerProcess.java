@@ -155,7 +155,9 @@ public final class ServerProcess implements AutoCloseable {
     }
 
     private static List<String> serve(Path data, String... flags) {
-        List<String> words = new ArrayList<>(List.of("serve", "--port", "0", "--data", data.toString()));
+        // With port 0, another server could get the port after a kill, and answer the clients that still call it.
+        String port = Integer.toString(TestJvms.freePort());
+        List<String> words = new ArrayList<>(List.of("serve", "--port", port, "--data", data.toString()));
         words.addAll(List.of(flags));
         return words;
     }

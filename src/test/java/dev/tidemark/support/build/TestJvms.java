@@ -25,8 +25,8 @@ public final class TestJvms {
             .toList();
 
     private static final int PORTS = 2_000;
-    /** Each JVM has its own ports, below those that the system gives to connections. So a server can be restarted on its port. */
-    private static final int FIRST_PORT = 10_000 + PORTS * Integer.getInteger("tidemark.jvm", 0);
+    /** Each JVM has its own ports: above those that a server picks for port 0, and below those that the system gives to connections. */
+    private static final int FIRST_PORT = 20_000 + PORTS * Integer.getInteger("tidemark.jvm", 0);
 
     private static final AtomicInteger NEXT =
             new AtomicInteger((int) (ProcessHandle.current().pid() * 97 % PORTS));
