@@ -11,7 +11,6 @@ import dev.tidemark.support.client.Api;
 import dev.tidemark.support.client.GroupAt;
 import dev.tidemark.support.client.PlainRedis;
 import java.io.IOException;
-import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -122,9 +121,7 @@ class DeletionCrashIT {
         } else {
             assertEquals(404, status, hint);
         }
-        await(hint)
-                .ignoreExceptionsInstanceOf(UncheckedIOException.class)
-                .untilAsserted(() -> assertEquals(List.of(), traces(stream)));
+        await(hint).untilAsserted(() -> assertEquals(List.of(), traces(stream)));
         assertEquals(201, SERVER.api().append(stream, List.of("1")).status(), hint);
         assertEquals(List.of("1"), SERVER.api().payloads(Api.stream(stream) + "/events"), hint);
         assertEquals(204, SERVER.api().delete(stream).status(), hint);

@@ -322,11 +322,10 @@ class StreamsIT {
         for (String one : expected) {
             assertTrue(stored.contains(one), stored + " lacks " + one);
         }
-        await().ignoreExceptionsInstanceOf(UncheckedIOException.class)
-                .until(() -> SERVER.files().stream()
-                                .filter(file -> file.matches("archive/fragile/[^/]+"))
-                                .count()
-                        == 1);
+        await().until(() -> SERVER.files().stream()
+                        .filter(file -> file.matches("archive/fragile/[^/]+"))
+                        .count()
+                == 1);
         String generation = api().seam("fragile").getString("generation");
         SERVER.killAndRestart();
         assertEquals(generation, api().seam("fragile").getString("generation"));

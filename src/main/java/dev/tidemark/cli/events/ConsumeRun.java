@@ -61,7 +61,6 @@ final class ConsumeRun implements Handler {
         Runtime.getRuntime().addShutdownHook(atStop);
         try {
             worker.done().join();
-
         } catch (CompletionException e) {
             throw e.getCause() instanceof TidemarkException end ? failure(end) : e;
         } finally {
