@@ -2,7 +2,10 @@ package dev.tidemark.runtime;
 
 import dev.tidemark.event.id.Problem;
 import io.vertx.core.Future;
+import io.vertx.core.Vertx;
 import io.vertx.core.WorkerExecutor;
+import io.vertx.core.internal.CloseFuture;
+import io.vertx.core.internal.ContextInternal;
 import java.util.concurrent.Callable;
 import java.util.concurrent.RejectedExecutionException;
 
@@ -17,22 +20,32 @@ public interface Workers {
         return false;
     }
 
-    /** The workers of a pool. Calls fail with {@link Problem.Kind#UNAVAILABLE} once the pool is closed, as it is when the server stops. */
+    /**
+     * The workers of a pool that the caller has just opened. Calls fail with {@link Problem.Kind#UNAVAILABLE} once the pool is closed, as it
+     * is when the caller's verticle or the server stops.
+     */
     static Workers of(WorkerExecutor pool) {
+        CloseFuture opener = Vertx.currentContext() instanceof ContextInternal context ? context.closeFuture() : null;
         return new Workers() {
             @Override
             public <T> Future<T> call(Callable<T> blocking) {
+                // If others share the pool, Vert.x would take calls until the next garbage collection, and no seed would repeat.
+                if (opener != null && opener.isClosed()) {
+                    return Future.failedFuture(stopping());
+                }
                 try {
                     return pool.executeBlocking(blocking, false)
                             .recover(failure -> Future.failedFuture(
-                                    failure instanceof RejectedExecutionException ? stopping(failure) : failure));
+                                    failure instanceof RejectedExecutionException
+                                            ? stopping().causedBy(failure)
+                                            : failure));
                 } catch (RejectedExecutionException | IllegalStateException closed) {
-                    return Future.failedFuture(stopping(closed));
+                    return Future.failedFuture(stopping().causedBy(closed));
                 }
             }
 
-            private Problem stopping(Throwable cause) {
-                return new Problem(Problem.Kind.UNAVAILABLE, "the server is stopping").causedBy(cause);
+            private Problem stopping() {
+                return new Problem(Problem.Kind.UNAVAILABLE, "the server is stopping");
             }
         };
     }
