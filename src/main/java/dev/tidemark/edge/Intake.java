@@ -71,7 +71,6 @@ public final class Intake extends ChannelDuplexHandler {
     int writabilityChanges;
 
     private boolean turnIsDue;
-
     private boolean requestBegun;
     /** Steps of decoding in this turn. */
     private int steps;
@@ -188,7 +187,6 @@ public final class Intake extends ChannelDuplexHandler {
     @Override
     public void channelWritabilityChanged(ChannelHandlerContext here) {
         writabilityChanges++;
-
         count();
         here.fireChannelWritabilityChanged();
         if (channel.isWritable()) {

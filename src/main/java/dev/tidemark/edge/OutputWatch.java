@@ -10,12 +10,12 @@ public final class OutputWatch {
 
     private final Channel channel;
     private final Intake intake;
-
     private final long pingMs;
     private final long pongMs;
     /** Time since when too much has waited for the client; 0 if that isn't so. */
     private long fullSinceNs;
 
+    /** The intake's count at that time. */
     private int writabilityChanges;
 
     private @Nullable TcpLiveness pulse;
@@ -53,7 +53,6 @@ public final class OutputWatch {
             fullSinceNs = 0;
         } else if (fullSinceNs == 0 || writabilityChanges != intake.writabilityChanges) {
             writabilityChanges = intake.writabilityChanges;
-
             fullSinceNs = nowNs;
         }
         if (!full && !answering) {

@@ -74,7 +74,6 @@ final class ShardWarmUp {
 
     static Future<Edges> listen(NodeShards node, HostedShard started, AccessControl access) {
         Edges edges = new Edges(node.vertx(), node.configuration(), access, ClientMemory.unlimited(), node.clock());
-
         return edges.deployOnLoopback(started.shard().backend(node.health(started)))
                 .map(edges);
     }

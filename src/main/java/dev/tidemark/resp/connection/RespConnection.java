@@ -101,7 +101,6 @@ public final class RespConnection implements Connections.Peer, RequestDecoder.Re
         channel = output.channel();
         intake = new Intake(channel, ofEdge.connections, this::inputEnded);
         watch = new OutputWatch(intake, ofEdge.pingMs, ofEdge.pingMs);
-
         commands = memory.clients.lease(MemoryUse.COMMANDS);
         large = new LargeRequest(
                 ofEdge.bodies, ofEdge.clock, () -> context.runOnContext(here -> take(LargeRequest.noRoom())));

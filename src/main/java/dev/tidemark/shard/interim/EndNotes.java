@@ -196,7 +196,6 @@ public final class EndNotes {
     private Future<Void> write(KeeperStream stream, boolean rests) {
         StreamId id = stream.id();
         Position copied = beginWrite(id);
-
         long number = numbers.incrementAndGet();
         return shard.endOf(stream)
                 .compose(end -> {
