@@ -29,7 +29,7 @@ public interface Workers {
         return new Workers() {
             @Override
             public <T> Future<T> call(Callable<T> blocking) {
-                // If others share the pool, Vert.x would take calls until the next garbage collection, and no seed would repeat.
+                // A pool that others share would take calls until the next garbage collection, which no seed fixes.
                 if (opener != null && opener.isClosed()) {
                     return Future.failedFuture(stopping());
                 }
