@@ -79,18 +79,22 @@ final class ShardScene extends ScriptedClient {
         Plan plan = new Plan(kind, Plan.Loss.EVERYTHING, true, young, false, false, false, all, List.of());
         Path work = Seeds.newDirectory();
         ShardScene scene = new ShardScene(world, plan, work);
-        world.time.host(() -> {
-            try {
-                scene.start();
-                // The shared queue and its format begin a moment after the start.
-                scene.run(2_000);
-                script.run(scene);
-                return scene;
-            } finally {
-                scene.site.close();
-                Disk.deleteTree(work);
-            }
-        });
+        try {
+            world.time.host(() -> {
+                try {
+                    scene.start();
+                    // The shared queue and its format begin a moment after the start.
+                    scene.run(2_000);
+                    script.run(scene);
+                    return scene;
+                } finally {
+                    scene.site.close();
+                }
+            });
+        } finally {
+            // The simulation's thread counts as an event loop, where each deleted file would be logged as an error.
+            Disk.deleteTree(work);
+        }
     }
 
     /** Appends small events in large batches. */
