@@ -257,7 +257,7 @@ paths:
           schema: {type: integer, format: int64, minimum: 0, maximum: 9007199254740991}
         - name: If-Match
           in: header
-          description: Store the events only if this cursor or id, in quotes, is that of the stream's last event.
+          description: Store the events only if this cursor or id, in quotes, is that of the stream's last event, or the end of a gap after it.
           schema: {type: string}
         - name: If-None-Match
           in: header

@@ -50,15 +50,26 @@ public record ExpectedEnd(@Nullable Generation generation, Position last) {
         return last.equals(Position.ZERO);
     }
 
-    /** The problem if the stream ends elsewhere; null if it ends where the writer thinks. */
-    public @Nullable Problem refusal(StreamId stream, Position end) {
+    /**
+     * The problem if the stream ends elsewhere; null if it ends where the writer thinks.
+     *
+     * @param isGap true if {@code end} is that of a gap, which follows the last event
+     */
+    public @Nullable Problem refusal(StreamId stream, Position end, boolean isGap) {
         if (end.equals(last) && (generation == null || generation.equals(stream.generation()))) {
             return null;
         }
-        String ends = end.equals(Position.ZERO) ? "has no events" : "ends with " + EventId.of(end);
         return new Problem(
                         Problem.Kind.PRECONDITION_FAILED,
-                        "stream '" + stream.name() + "' " + ends + "; nothing was stored")
+                        "stream '" + stream.name() + "' " + describe(end, isGap) + "; nothing was stored")
                 .with("cursor", new Cursor(stream.generation(), end).toString());
+    }
+
+    private static String describe(Position end, boolean isGap) {
+        if (end.equals(Position.ZERO)) {
+            return "has no events";
+        }
+        return "ends with " + EventId.of(end)
+                + (isGap ? ", the end of a gap: events may be lost. To append after the gap, expect that id" : "");
     }
 }

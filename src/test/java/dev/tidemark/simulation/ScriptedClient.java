@@ -3,6 +3,7 @@ package dev.tidemark.simulation;
 import dev.tidemark.archive.data.Disk;
 import dev.tidemark.backend.Backend;
 import dev.tidemark.event.Event;
+import dev.tidemark.event.ExpectedEnd;
 import dev.tidemark.event.chunk.Slice;
 import dev.tidemark.event.id.EventId;
 import dev.tidemark.event.id.Gap;
@@ -110,6 +111,21 @@ class ScriptedClient {
                 .get(0);
     }
 
+    /** Appends a string if the stream ends at a position. */
+    Position appendAfter(String stream, Position end, String event) {
+        ExpectedEnd expected = new ExpectedEnd(null, end);
+        return call(appending(
+                        stream,
+                        "application/json",
+                        '"' + event + '"',
+                        ProducerHeaders.NONE,
+                        AppendRequest.WHOLE,
+                        expected))
+                .ids()
+                .get(0)
+                .position();
+    }
+
     List<Position> appendAll(String stream, List<String> events, ProducerHeaders producer) {
         if (!has(stream)) {
             create(stream, Map.of("live_max_age", "1s"));
@@ -129,6 +145,11 @@ class ScriptedClient {
 
     Function<Backend, Future<AppendResult>> appending(
             String stream, String type, String body, ProducerHeaders producer, int member) {
+        return appending(stream, type, body, producer, member, null);
+    }
+
+    private Function<Backend, Future<AppendResult>> appending(
+            String stream, String type, String body, ProducerHeaders producer, int member, ExpectedEnd expected) {
         AppendRequest append = new AppendRequest(
                 new StreamName(stream),
                 type,
@@ -138,7 +159,7 @@ class ScriptedClient {
                 new BodyMemory(1 << 30, world.time).share(() -> {}),
                 true,
                 producer,
-                null,
+                expected,
                 connection,
                 false,
                 true,

@@ -205,7 +205,7 @@ public final class EventNumbering {
 
     private @Nullable Problem endRefusal(ExpectedEnd expected) {
         return stream.settings().arrivesInOrder()
-                ? expected.refusal(stream.id(), stream.newest())
+                ? expected.refusal(stream.id(), stream.newest(), stream.hasLossAtEnd())
                 : Problem.badRequest("stream '" + stream.name()
                         + "' has several stripes or an acceptance window, where no"
                         + " event is the last one; " + ExpectedEnd.IF_MATCH + " and " + ExpectedEnd.IF_NONE_MATCH
