@@ -20,7 +20,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** The dashboard, the shop and the chat run as their guides print them, also through a kill of the server. */
+/** The dashboard, the shop and the chat run as their guides print them, also through a kill of the server, and the shop after a restore. */
 @Timeout(Waiting.TEST_DEADLINE_S)
 class ProductGuidesIT {
     /** Shows in the title how many rows have each temperature. */
@@ -74,13 +74,11 @@ class ProductGuidesIT {
 
     @Test
     void theDashboardAndTheShop() throws IOException {
-        String python = "python3() { PYTHONPATH='%s' command '%s' -B \"$@\"; }"
-                .formatted(Path.of("src/main/python").toAbsolutePath(), Python.forTheClient());
         try (Chromium browser = new Chromium();
                 Walkthrough reader =
                         new Walkthrough(folder, URI.create(browser.origin()).getPort())) {
             Terminals shell = reader.terminals();
-            assertEquals("", shell.run(python));
+            installPython(shell);
             reader.follow(Page.of("docs/dashboard.md").text());
             browser.open(Files.readString(folder.resolve("site/index.html")) + WATCH_DASHBOARD);
             Page shop = Page.of("docs/shop.md");
@@ -102,6 +100,39 @@ class ProductGuidesIT {
             awaitOutput(shell, "python3 shop.py report", report + "orders/3 reminded 70\norders/4 placed 80\n");
             assertEquals(
                     "1\n", shell.run("curl $TIDEMARK_URL/v1/streams/devices%2Fnew | grep -c 'event_max_age\":\"30d'"));
+        }
+    }
+
+    /** Each order then ends with a gap, and the collection has a notice for it. */
+    @Test
+    void theShopAfterARestore() throws IOException {
+        try (Walkthrough reader = new Walkthrough(folder, TestJvms.freePort())) {
+            Terminals shell = reader.terminals();
+            installPython(shell);
+            shell.serve("tidemark serve");
+            Page shop = Page.of("docs/shop.md");
+            reader.follow(shop.text());
+            String report = shop.blocks("").get(0);
+            awaitOutput(shell, "python3 shop.py report", report);
+            assertEquals("", shell.run("""
+                    python3 shop.py place orders/3 70; python3 shop.py place orders/4 80
+                    kill $(jobs -p); wait; rm shop.db
+                    tidemark backup backup > /dev/null && tidemark restore backup --data restored > /dev/null 2>&1
+                    """));
+
+            shell.serve("tidemark serve --data restored");
+            assertEquals("", shell.run("""
+                    python3 shop.py change orders/3 paid 2> /dev/null
+                    python3 shop.py project > project.log 2>&1 &
+                    python3 shop.py remind > remind.log 2>&1 &
+                    """));
+            awaitOutput(shell, "grep -c 'may be lost.*orders/4' project.log", "1\n");
+            // This reminder comes after the notices, which are due at once.
+            assertEquals("", shell.run("python3 shop.py place orders/5 90 0"));
+            awaitOutput(
+                    shell,
+                    "python3 shop.py report",
+                    report + "orders/3 paid 70\norders/4 placed 80\norders/5 reminded 90\n");
         }
     }
 
@@ -136,6 +167,13 @@ class ProductGuidesIT {
                     curl -H "Authorization: Bearer $(curl 127.0.0.1:%d/token)" "$TIDEMARK_URL/v1/tails?prefix=chat/0" | grep -oE 'Hello|Spam'
                     """.formatted(port)));
         }
+    }
+
+    private static void installPython(Terminals shell) throws IOException {
+        shell.install(
+                "python3",
+                "env PYTHONPATH='%s' '%s' -B"
+                        .formatted(Path.of("src/main/python").toAbsolutePath(), Python.forTheClient()));
     }
 
     private static void awaitTitle(Chromium browser, String title) {

@@ -27,12 +27,17 @@ final class Terminals implements AutoCloseable {
         String jar = Command.command(List.of()).stream()
                 .map(word -> "'" + word + "'")
                 .collect(Collectors.joining(" "));
-        Path launcher = Files.createDirectory(folder.resolve("bin")).resolve("tidemark");
-        Files.writeString(launcher, "#!/bin/sh\nexec " + jar + " \"$@\"\n");
-        assertTrue(launcher.toFile().setExecutable(true));
+        install("tidemark", jar);
         // On a terminal, curl shows no progress either.
         Files.writeString(folder.resolve(".curlrc"), "no-progress-meter\n");
         shell = inFolder("bash").start();
+    }
+
+    /** Puts a program on the PATH that runs this command with its arguments. */
+    void install(String name, String command) throws IOException {
+        Path launcher = Files.createDirectories(folder.resolve("bin")).resolve(name);
+        Files.writeString(launcher, "#!/bin/sh\nexec " + command + " \"$@\"\n");
+        assertTrue(launcher.toFile().setExecutable(true));
     }
 
     private ProcessBuilder inFolder(String... command) {
