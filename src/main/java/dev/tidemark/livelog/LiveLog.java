@@ -102,6 +102,9 @@ public interface LiveLog extends LiveLogReader, LiveLogTrimmer, LiveLogAdmin, St
     /** Keeps a text that the next owner of the prefix needs. */
     Future<Void> reserve(String text);
 
+    /** As {@link #reserve}, but only replaces a text. Does nothing if Redis has none. */
+    Future<Void> renewReservation(String text);
+
     /** The text of {@link #reserve}; empty if there is none. */
     Future<String> reserved();
 

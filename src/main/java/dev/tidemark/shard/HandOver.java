@@ -27,6 +27,9 @@ public final class HandOver {
         /** Makes the events in acceptance windows final, so that they can be folded. */
         void endWindows();
 
+        /** Names the awake streams again in a Redis that has lost everything. Otherwise the next owner announces a gap in idle ones too. */
+        Future<Void> repairRegistry();
+
         Future<?> foldOpenStreams();
 
         /** Uploads all folded events. Fails if the tier doesn't answer. */
@@ -62,6 +65,10 @@ public final class HandOver {
 
     /** Folds and uploads the streams that are in use. Appends go on meanwhile. */
     public Future<Void> flush() {
+        return shard.repairRegistry().transform(tried -> foldAndUpload());
+    }
+
+    private Future<Void> foldAndUpload() {
         return shard.foldOpenStreams().transform(folded -> shard.upload());
     }
 
@@ -110,6 +117,6 @@ public final class HandOver {
     }
 
     private Future<Void> rescue() {
-        return shard.within(RESCUE_MS, flush());
+        return shard.within(RESCUE_MS, foldAndUpload());
     }
 }

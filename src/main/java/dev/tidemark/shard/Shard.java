@@ -573,6 +573,11 @@ public final class Shard {
         }
 
         @Override
+        public Future<Void> repairRegistry() {
+            return storage.repairRegistry();
+        }
+
+        @Override
         public Future<?> foldOpenStreams() {
             return storage.foldOpenStreams();
         }

@@ -35,6 +35,14 @@ public final class ShardIds {
         /** Makes the reservation that was just written to the data directory known to the next owner. */
         Future<Void> keepReservation(AcknowledgedFile acknowledged);
 
+        /** Writes a reservation to the Redis of a cluster's shard, unless a missing one must go on showing that Redis has lost everything. */
+        default Future<Void> tellRedis(String reservation) {
+            return Future.succeededFuture();
+        }
+
+        /** Lets {@link #tellRedis} replace a lost reservation. */
+        default void allowNewReservation() {}
+
         /**
          * Shuts out the late uploads of earlier owners. Each start does that, because any opening of a stripe may find that Redis has lost
          * their events. Comes before any reservation.
@@ -165,8 +173,13 @@ public final class ShardIds {
     /** Tells the next owner, through Redis, where ids and frontiers stand. */
     Future<Void> handOver(Collection<KeeperStream> streams) {
         IdReservation.Stop stop = ids.handOver(streams);
-        return holder().compose(
-                        holder -> found.live().liveLog().reserve(file.format(before.stopped(ids, stop, holder))));
+        return holder().compose(holder -> store.tellRedis(file.format(before.stopped(ids, stop, holder))));
+    }
+
+    /** Replaces a reservation that a cluster's Redis has lost. Redis must name all awake streams again by then. */
+    public void reserveAnew() {
+        store.allowNewReservation();
+        ids.raise(0);
     }
 
     /** The same as text, for a mark in the tier. */

@@ -39,6 +39,11 @@ final class KeeperHandOver implements HandOver.Ports {
     }
 
     @Override
+    public Future<Void> repairRegistry() {
+        return Future.succeededFuture();
+    }
+
+    @Override
     public Future<?> foldOpenStreams() {
         throw noTier();
     }

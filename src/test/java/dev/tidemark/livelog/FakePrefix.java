@@ -319,6 +319,11 @@ public final class FakePrefix implements LiveLog {
     }
 
     @Override
+    public Future<Void> renewReservation(String text) {
+        return run("reserve", () -> redis.texts.replace(RESERVED, text));
+    }
+
+    @Override
     public Future<String> reserved() {
         return ask("reserved", () -> redis.texts.getOrDefault(RESERVED, ""));
     }

@@ -64,6 +64,16 @@ abstract class PrefixContract {
     }
 
     @Test
+    void aRenewalReplacesAReservationAndCreatesNone() {
+        LiveLog log = opened(1);
+        await(log.renewReservation("early"));
+        assertEquals("", await(log.reserved()));
+        await(log.reserve("first"));
+        await(log.renewReservation("second"));
+        assertEquals("second", await(log.reserved()));
+    }
+
+    @Test
     void keysComeBackAtTheWatermark() {
         LiveLog log = opened(1);
         StripeId stripe = new StripeId(STREAM, 0);

@@ -423,6 +423,11 @@ public final class RedisLiveLog implements LiveLog {
     }
 
     @Override
+    public Future<Void> renewReservation(String text) {
+        return sendAll(List.of(Request.cmd(Command.SET, keys.reserved(), text, "XX")));
+    }
+
+    @Override
     public Future<String> reserved() {
         return send(Request.cmd(Command.GET).arg(keys.reserved())).map(text -> text == null ? "" : text.toString());
     }

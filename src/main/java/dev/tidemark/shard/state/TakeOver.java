@@ -43,6 +43,7 @@ import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.UnaryOperator;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -139,6 +140,7 @@ public final class TakeOver {
     private ShardState state(DataDirectory data, Claiming claiming, Evidence.Claims claims, FormatGate formats) {
         StreamRecords records = new StreamRecords(data.archive(), machine.disk());
         LiveLogParts live = claiming.live.result();
+        AtomicBoolean mayCreate = new AtomicBoolean(claiming.reserved.result().isEmpty());
         Interim interim = claiming.interim;
         if (interim != null) {
             Found nothing = new Found(
@@ -154,12 +156,13 @@ public final class TakeOver {
                             List.of(),
                             Set.of(),
                             Position.ZERO));
-            return new ClusterState(vertx, nothing, interim.gate(formats), ground -> new FromRedis(ground, interim));
+            return new ClusterState(
+                    vertx, nothing, interim.gate(formats), mayCreate, ground -> new FromRedis(ground, interim));
         }
         Found.Young young = Objects.requireNonNull(claiming.young);
         StreamRecords.Listing folders = Objects.requireNonNull(claiming.folders);
         Found found = new Found(data, live, records, folders, archive(data), claiming.owner.result(), claims, young);
-        return new ClusterState(vertx, found, formats, ground -> new WithEnds(ground, epoch));
+        return new ClusterState(vertx, found, formats, mayCreate, ground -> new WithEnds(ground, epoch));
     }
 
     /** Completes once an interim owner has claimed the tier. So the tier takes writes, and no earlier owner changes it any more. */

@@ -4,6 +4,7 @@ import dev.tidemark.catalog.RecordText;
 import dev.tidemark.keeper.KeeperStream;
 import dev.tidemark.keeper.StreamDirectory;
 import dev.tidemark.livelog.LiveLog;
+import dev.tidemark.shard.ShardIds;
 import io.vertx.core.Future;
 import io.vertx.core.Vertx;
 import java.util.List;
@@ -20,6 +21,7 @@ final class Retelling {
     private static final int AT_ONCE = 32;
 
     private final Vertx vertx;
+    private final ShardIds ids;
     private final LiveLog liveLog;
     private final RedisRecords records;
     private final Supplier<StreamDirectory> streams;
@@ -29,6 +31,7 @@ final class Retelling {
 
     Retelling(Storage.Ground ground, RedisRecords records, Supplier<StreamDirectory> streams) {
         vertx = ground.vertx();
+        ids = ground.ids();
         liveLog = ground.liveLog();
         this.records = records;
         this.streams = streams;
@@ -36,10 +39,17 @@ final class Retelling {
 
     /** Does nothing if Redis is the same as last time. */
     Future<Void> ifRedisHasChanged() {
-        return liveLog.ends()
-                .history()
+        return ifRedisHasLostAll()
+                .compose(whole -> liveLog.ends().history())
                 .compose(history ->
                         history.equals(told) ? Future.succeededFuture() : run().onSuccess(done -> told = history));
+    }
+
+    /** Does nothing if Redis has a reservation of ids. That comes back last, so that a next owner knows of the loss until then. */
+    Future<Void> ifRedisHasLostAll() {
+        return liveLog.reserved()
+                .compose(
+                        text -> text.isEmpty() ? run().onSuccess(done -> ids.reserveAnew()) : Future.succeededFuture());
     }
 
     Future<Void> run() {

@@ -181,6 +181,10 @@ public interface Storage extends LastOwner {
         return Future.succeededFuture();
     }
 
+    default Future<Void> repairRegistry() {
+        return Future.succeededFuture();
+    }
+
     default boolean hasUrgent() {
         return false;
     }

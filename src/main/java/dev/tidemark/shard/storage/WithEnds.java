@@ -34,6 +34,7 @@ public final class WithEnds extends WithTier {
     private static final long CONFIRM_MS = 3_000;
 
     private final RedisRecords records;
+    private final Retelling retelling;
     private final EndNotes ends;
     private final JournalHolds holds;
     private final TierRules rules;
@@ -47,6 +48,7 @@ public final class WithEnds extends WithTier {
                 this::streams,
                 this::removeFromTier,
                 stream -> Future.succeededFuture(tier.isPurging(stream)));
+        retelling = new Retelling(ground, records, this::streams);
         ends = new EndNotes(ground.liveLog().ends(), epoch, new ForEnds(), CallerContext.of(ground.vertx()));
         holds = new JournalHolds(ground.liveLog());
         TierRules ofTier = super.rules();
@@ -154,10 +156,16 @@ public final class WithEnds extends WithTier {
             ends.writeDue();
             return Future.succeededFuture();
         });
-        work.forNextOwner("the ends of streams can't be written", ends::vouch);
+        work.forNextOwner(
+                "the ends of streams can't be written", () -> repairRegistry().compose(told -> ends.vouch()));
     }
 
     // ---- stop
+
+    @Override
+    public Future<Void> repairRegistry() {
+        return retelling.ifRedisHasLostAll();
+    }
 
     @Override
     public boolean hasUrgent() {
@@ -237,7 +245,7 @@ public final class WithEnds extends WithTier {
 
         @Override
         public Future<Void> retell() {
-            return new Retelling(ground, records, WithEnds.this::streams).run();
+            return retelling.run();
         }
 
         @Override
