@@ -120,6 +120,7 @@ record Consumers(World world, Site site, Model model) {
         settled.addAll(group.dead);
         Map<Position, Long> postponed = Map.copyOf(group.postponed);
         int round = group.round;
+        long sentMs = world.time.elapsedMs();
         group.unseenTakes++;
         return site.send("take " + group.id, backend -> backend.groups().take(group.id, take))
                 .onFailure(failure -> {
@@ -135,7 +136,8 @@ record Consumers(World world, Site site, Model model) {
                     world.trace("< take " + group.id + ": " + ids + " " + taken.gaps());
                     stream.seeGaps(taken.gaps());
                     group.gaps.addAll(taken.gaps());
-                    group.unseenTakes--;
+                    // A node repeats a take at the next owner, which doesn't know the gaps of the lost response.
+                    group.unseenTakes -= site.hasNewOwner(sentMs) ? 0 : 1;
                     ids.forEach(id ->
                             checkDue(stream, group, id, round == group.round ? postponed.getOrDefault(id, 0L) : 0));
                     world.check(

@@ -284,7 +284,11 @@ final class Site {
 
     /** True if a node may have sent a call twice since then, because a shard has moved or a link has broken. */
     boolean mayHaveRepeated(long sinceMs) {
-        return plan.inCluster() && (sinceMs <= startedMs || sinceMs <= world.links.brokenMs);
+        return hasNewOwner(sinceMs) || (plan.inCluster() && sinceMs <= world.links.brokenMs);
+    }
+
+    boolean hasNewOwner(long sinceMs) {
+        return plan.inCluster() && sinceMs <= startedMs;
     }
 
     boolean isServed() {
