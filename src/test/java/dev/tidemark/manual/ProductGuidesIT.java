@@ -93,9 +93,10 @@ class ProductGuidesIT {
             assertEquals("", shell.run("""
                     echo '{"celsius":99}' | tidemark append devices/new > /dev/null
                     python3 shop.py place orders/4 80
+                    curl -o /dev/null $TIDEMARK_URL/v1/streams/devices%2Fbroken/events -H 'Content-Type: text/plain' -d broken
                     """));
 
-            awaitTitle(browser, "1000 at 21, 1 at 99");
+            awaitTitle(browser, "1000 at 21, 1 at 99, 1 at ?");
             awaitOutput(shell, "sort -u alerts.log", "devices/7 is at 95\ndevices/new is at 99\n");
             awaitOutput(shell, "python3 shop.py report", report + "orders/3 reminded 70\norders/4 placed 80\n");
             assertEquals(
@@ -121,12 +122,14 @@ class ProductGuidesIT {
                     """));
 
             shell.serve("tidemark serve --data restored");
-            assertEquals("", shell.run("""
-                    python3 shop.py change orders/3 paid 2> /dev/null
+            assertEquals("orders/4 may have lost events\n", shell.run("""
+                    python3 shop.py change orders/4 cancelled 2> /dev/null
+                    python3 shop.py change orders/3 paid checked 2> /dev/null
+                    curl -o /dev/null $TIDEMARK_URL/v1/streams/orders%2F1/events -H 'Content-Type: text/plain' -d unknown
                     python3 shop.py project > project.log 2>&1 &
                     python3 shop.py remind > remind.log 2>&1 &
                     """));
-            awaitOutput(shell, "grep -c 'may be lost.*orders/4' project.log", "1\n");
+            awaitOutput(shell, "grep -c 'orders/4.*gap' project.log", "1\n");
             // This reminder comes after the notices, which are due at once.
             assertEquals("", shell.run("python3 shop.py place orders/5 90 0"));
             awaitOutput(
