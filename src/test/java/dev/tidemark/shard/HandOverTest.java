@@ -14,8 +14,9 @@ import org.junit.jupiter.params.provider.CsvSource;
 class HandOverTest {
     @ParameterizedTest
     @CsvSource(delimiter = '|', textBlock = """
-            flush   | foldOpenStreams     | true  | foldOpenStreams upload
-            flush   | upload              | false | foldOpenStreams upload
+            flush   | foldOpenStreams     | true  | repairRegistry foldOpenStreams upload
+            flush   | upload              | false | repairRegistry foldOpenStreams upload
+            flush   | repairRegistry      | true  | repairRegistry foldOpenStreams upload
             release | -                   | true  | stopKeepersIfQuiet endFoldsAndUploads leaveNote closeLiveLog
             release | leaveNote           | true  | stopKeepersIfQuiet endFoldsAndUploads leaveNote closeLiveLog
             release | hasUnstoredLoss        | true  | stopKeepersIfQuiet endFoldsAndUploads closeLiveLog
