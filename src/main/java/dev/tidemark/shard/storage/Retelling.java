@@ -48,8 +48,14 @@ final class Retelling {
     /** Does nothing if Redis has a reservation of ids. That comes back last, so that a next owner knows of the loss until then. */
     Future<Void> ifRedisHasLostAll() {
         return liveLog.reserved()
-                .compose(
-                        text -> text.isEmpty() ? run().onSuccess(done -> ids.reserveAnew()) : Future.succeededFuture());
+                .compose(text -> text.isEmpty() ? run().onSuccess(done -> reserveAnew()) : Future.succeededFuture());
+    }
+
+    /** A stripe makes its lost key again before its fence, and only the fence shows the loss then. */
+    private void reserveAnew() {
+        if (streams.get().view().stream().noneMatch(KeeperStream::isCutOff)) {
+            ids.reserveAnew();
+        }
     }
 
     Future<Void> run() {
