@@ -26,6 +26,7 @@ import dev.tidemark.read.TailAnswer;
 import dev.tidemark.read.Unread;
 import dev.tidemark.read.View;
 import dev.tidemark.runtime.VertxLoops;
+import dev.tidemark.shard.Shard;
 import dev.tidemark.spread.Spread;
 import io.vertx.core.Future;
 import io.vertx.core.Vertx;
@@ -225,9 +226,14 @@ class FeaturesAcrossNodesTest {
             Owner old = pauseUntilOusted(scene, 1);
             fillDisks(scene);
             append(scene, source, "2");
+            Shard ousted = old.serving(scene.site().shardOf(NAME, 1));
             old.machine.wake();
             var read = old.send(backend -> CollectionClient.Content.read(backend, NAME));
+            // The read meets the ousted shard only in some orders of the tasks, so this asks the shard itself.
+            scene.runUntil("the old owner meets the new claim", ousted::isFenced);
+            var copies = old.send(node -> ousted.backend(node.health()).reads().collected(NAME, 0));
             old.machine.cutsFromTable--;
+            assertFalse(scene.await(copies).isWhole());
             assertFalse(scene.await(read).isComplete, read.result().events::toString);
         });
     }
