@@ -136,6 +136,7 @@ public final class KeeperStream implements LiveStream {
     private volatile ArchiveCut cut = ArchiveCut.NONE;
     private volatile boolean deleted;
     private volatile boolean renewed;
+    volatile boolean hasBegunRenewal;
     private volatile Position foldSoonThrough = Position.ZERO;
     private final AtomicReference<Position> redisLacksThrough = new AtomicReference<>(Position.ZERO);
     /** True if {@link #onChange} already knows of a change. */
@@ -732,6 +733,11 @@ public final class KeeperStream implements LiveStream {
     @Override
     public boolean isRenewed() {
         return renewed;
+    }
+
+    @Override
+    public boolean hasBegunRenewal() {
+        return hasBegunRenewal;
     }
 
     void deleted() {

@@ -671,6 +671,7 @@ public final class StreamDirectory implements Streams {
             StreamName past = pastName(stream.name(), nowMs);
             List<StreamName> both = List.of(stream.name(), past);
             both.forEach(listed::begin);
+            stream.hasBegunRenewal = true;
             return foldAll(stream)
                     .compose(folded -> keepers.close(stream))
                     .compose(closed -> catalog.renew(stream.entry, past, nowMs))
@@ -685,7 +686,10 @@ public final class StreamDirectory implements Streams {
                         LOG.info("the key of stream '{}' was written anew; its past is '{}'", stream.name(), past);
                         return (LiveStream) fresh;
                     })
-                    .andThen(done -> both.forEach(listed::end));
+                    .andThen(done -> {
+                        stream.hasBegunRenewal = done.succeeded();
+                        both.forEach(listed::end);
+                    });
         });
     }
 

@@ -463,14 +463,24 @@ public final class StreamReads implements Reads, Audits.Port {
 
     private <T> Future<T> read(
             StreamName name, Future<@Nullable LiveStream> found, Function<StreamSource, Future<T>> read) {
-        if (!found.succeeded()) {
-            return found.compose(stream -> read.apply(source(name, stream)));
-        }
+        return found.succeeded()
+                ? readOf(name, found.result(), read)
+                : found.compose(stream -> readOf(name, stream, read));
+    }
+
+    private <T> Future<T> readOf(StreamName name, @Nullable LiveStream stream, Function<StreamSource, Future<T>> read) {
+        Future<T> result;
         try {
-            return read.apply(source(name, found.result()));
+            result = read.apply(source(name, stream));
         } catch (Problem refused) {
-            return Future.failedFuture(refused);
+            result = Future.failedFuture(refused);
         }
+        return stream == null || result.succeeded() || stream.adoption() == null
+                ? result
+                : result.recover(failure -> Future.failedFuture(
+                        stream.hasBegunRenewal() && Problem.isNotFound(failure)
+                                ? StreamSource.renewed(stream)
+                                : failure));
     }
 
     /** Has the events counted that this read gives, and the time to the first ones. */

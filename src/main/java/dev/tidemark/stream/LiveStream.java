@@ -212,6 +212,11 @@ public interface LiveStream {
         return false;
     }
 
+    /** True from the first step towards {@link #isRenewed}. The keeper and the archive may be gone then, but the name always has a stream. */
+    default boolean hasBegunRenewal() {
+        return false;
+    }
+
     /** True if the stream has no keeper and no keys in Redis now, because nobody has used it for a while. {@link #open} ends that. */
     default boolean isIdle() {
         return false;

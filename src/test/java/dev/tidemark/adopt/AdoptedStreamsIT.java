@@ -17,6 +17,7 @@ import java.io.IOException;
 import java.net.http.HttpRequest;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
@@ -279,7 +280,13 @@ class AdoptedStreamsIT {
             assertEquals("1", producer.text("DEL", "orders"));
             producer.text("XADD", "orders", "5-1", "order", "new");
             // The new stream takes the entry in before anybody reads it.
-            Waiting.await().until(() -> adopted(api, "orders").getInteger("in_redis") == 1);
+            Waiting.await().pollInterval(Duration.ofMillis(1)).until(() -> {
+                Api.Answer state = api.get("/v1/streams/orders");
+                // A request that meets the change is told to try again, but never that there is no such stream.
+                assertTrue(state.status() == 200 || state.status() == 503, state::text);
+                return state.status() == 200
+                        && state.json().getJsonObject("adopted").getInteger("in_redis") == 1;
+            });
             awaitCount(api, "orders", 1);
             List<String> names = api.get("/v1/streams").json().getJsonArray("streams").stream()
                     .map(stream -> ((JsonObject) stream).getString("stream"))

@@ -259,12 +259,16 @@ public class StreamSource {
     }
 
     public Problem deleted() {
-        if (stream.isRenewed()) {
-            return new Problem(
-                    Problem.Kind.UNAVAILABLE,
-                    "the key of stream '" + stream.name() + "' was written anew; connect again to go on there");
-        }
-        return Problem.notFound("stream '" + stream.name() + "' was deleted");
+        return stream.isRenewed() || stream.hasBegunRenewal()
+                ? renewed(stream)
+                : Problem.notFound("stream '" + stream.name() + "' was deleted");
+    }
+
+    /** The problem for a reader of an adopted stream whose name goes to its successor. */
+    public static Problem renewed(LiveStream stream) {
+        return new Problem(
+                Problem.Kind.UNAVAILABLE,
+                "the key of stream '" + stream.name() + "' was written anew; connect again to go on there");
     }
 
     public Problem away() {
