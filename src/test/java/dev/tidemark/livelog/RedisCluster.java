@@ -15,8 +15,6 @@ import java.util.stream.IntStream;
 public final class RedisCluster implements AutoCloseable {
     private static final int PRIMARIES = 3;
     private static final int SLOTS = 16_384;
-    /** The nodes talk to each other on a port that is higher by 10,000. */
-    private static final int PORT_MAX = 55_535;
 
     private final Path directory;
     private final String host;
@@ -32,7 +30,7 @@ public final class RedisCluster implements AutoCloseable {
         this.host = host;
         directory = Files.createTempDirectory("tidemark-cluster");
         for (int i = 0; i < 2 * PRIMARIES; i++) {
-            nodes.add(start(Files.createDirectory(directory.resolve(Integer.toString(i))), port()));
+            nodes.add(start(Files.createDirectory(directory.resolve(Integer.toString(i))), TestJvms.freeClusterPort()));
         }
         for (int i = 0; i < PRIMARIES; i++) {
             List<String> command = new ArrayList<>(List.of("CLUSTER", "ADDSLOTS"));
@@ -75,11 +73,6 @@ public final class RedisCluster implements AutoCloseable {
         RedisProcess again = start(killed.directory(), killed.port());
         nodes.set(nodes.indexOf(killed), again);
         awaitInfo(again, "INFO", "replication", "master_link_status:up");
-    }
-
-    private static int port() throws IOException {
-        int port = TestJvms.freePort();
-        return port <= PORT_MAX ? port : port();
     }
 
     private static int primaryOf(int slot) {

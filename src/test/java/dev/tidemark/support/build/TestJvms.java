@@ -9,6 +9,8 @@ import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.IntPredicate;
+import java.util.stream.IntStream;
 
 /** The build runs test classes in several JVMs side by side. This keeps them out of each other's ports and files. */
 public final class TestJvms {
@@ -24,9 +26,16 @@ public final class TestJvms {
             .filter("-XX:+UseTransparentHugePages"::equals)
             .toList();
 
-    private static final int PORTS = 2_000;
-    /** Each JVM has its own ports: above those that a server picks for port 0, and below those that the system gives to connections. */
-    private static final int FIRST_PORT = 20_000 + PORTS * Integer.getInteger("tidemark.jvm", 0);
+    // Each JVM has its own ports: above those that a server picks for port 0, and below those that the system gives to
+    // connections.
+    private static final int JVM = Integer.getInteger("tidemark.jvm", 0);
+    private static final int PORTS = 1_500;
+    private static final int FIRST_PORT = 21_000 + PORTS * JVM;
+    private static final int CLUSTER_PORTS = 150;
+    private static final int FIRST_CLUSTER_PORT = 20_000 + CLUSTER_PORTS * JVM;
+
+    /** The nodes of a Redis Cluster talk to each other on a port that is so much higher than their own. */
+    private static final int BUS_OFFSET = 10_000;
 
     private static final AtomicInteger NEXT =
             new AtomicInteger((int) (ProcessHandle.current().pid() * 97 % PORTS));
@@ -35,14 +44,28 @@ public final class TestJvms {
 
     /** A port on which nothing listens, and which no other test gets. */
     public static int freePort() {
-        for (int tries = 0; tries < PORTS; tries++) {
-            try (ServerSocket free = new ServerSocket(FIRST_PORT + NEXT.getAndIncrement() % PORTS)) {
-                return free.getLocalPort();
-            } catch (IOException taken) {
-                continue;
-            }
+        return next(FIRST_PORT, PORTS, TestJvms::isFree);
+    }
+
+    /** The same for a node of a Redis Cluster, which needs a second port. */
+    public static int freeClusterPort() {
+        return next(FIRST_CLUSTER_PORT, CLUSTER_PORTS, port -> isFree(port) && isFree(port + BUS_OFFSET));
+    }
+
+    private static int next(int first, int count, IntPredicate fits) {
+        return IntStream.generate(() -> first + NEXT.getAndIncrement() % count)
+                .limit(count)
+                .filter(fits)
+                .findFirst()
+                .orElseThrow(() -> new IllegalStateException("no free port from " + first + " on"));
+    }
+
+    private static boolean isFree(int port) {
+        try (ServerSocket free = new ServerSocket(port)) {
+            return free.isBound();
+        } catch (IOException taken) {
+            return false;
         }
-        throw new IllegalStateException("no free port from " + FIRST_PORT + " on");
     }
 
     /** A loopback address that no other test gets, for a server whose ports are fixed. */
