@@ -47,6 +47,29 @@ class QuietStreamsTest {
         });
     }
 
+    @Test
+    void eventsThatOnlyTheTierHasAreReadAtOnceAfterAnOutageThatOutlastedTheIdleTime() throws Exception {
+        play(SERVER_WITH_TIER, YOUNG + " tier.local_max_age=1h", server -> {
+            server.create("s", Map.of());
+            String old = "old".repeat(2_000);
+            server.archive("s", old);
+            server.stop();
+            server.world.time.run(2 * DAY_MS);
+            server.start();
+            server.archive("s", old + "er");
+            server.site.run(SETTLED_MS);
+            server.stop();
+            // A stream with a folder becomes idle only if Redis has none of its events.
+            server.emptyRedis();
+            server.world.refusedReads = "s/s/.*seg";
+            server.start();
+            server.site.run(60_000);
+            server.world.refusedReads = "";
+            server.site.run(60_000);
+            server.assertWhole("s", old, old + "er");
+        });
+    }
+
     @ParameterizedTest
     @CsvSource({"none,2KiB", "none,none", "file:///simulated,2KiB"})
     void aStreamThatEndsWithAGapIsPrunedAndKeepsTheGap(String tier, String youngBytesLater) throws Exception {

@@ -413,12 +413,16 @@ class TierObjects {
      * @param filesLeave true if they will need it as soon as there are several local files
      */
     boolean lacksStart(StreamId stream, ArchiveReader archive, boolean filesLeave) {
-        Copied copied = index.of(stream);
         // The removed files of the shared queue are outdated, and nobody reads them.
-        return copied.start() == null
+        return isStartUnknown(stream)
                 && !stream.name().isShared()
-                && !copied.segments().isEmpty()
                 && (!archive.removed().isEmpty() || (filesLeave && archive.bytes() > archive.newestFileBytes()));
+    }
+
+    /** True if a stream has a copy, and nobody has read where that begins. */
+    boolean isStartUnknown(StreamId stream) {
+        Copied copied = index.of(stream);
+        return copied.start() == null && !copied.segments().isEmpty();
     }
 
     /**

@@ -140,6 +140,11 @@ public final class TierUpload {
             return List.of();
         }
 
+        /** Wakes an idle stream if older files have left its folder, and gives its sources. */
+        default Collection<Source> wakeIfPruned(StreamId folder) {
+            return List.of();
+        }
+
         /** Comes before the tier is claimed, and fails if uploads would mix two histories. */
         default void checkHistory() throws IOException {}
 
@@ -317,7 +322,7 @@ public final class TierUpload {
             Visit visit = next.get();
             boolean first = streams.isEmpty() && !visit.present.isEmpty();
             noteGone(visit);
-            visit.idle.forEach(this::forget);
+            visit.idle.forEach(this::forgetIdle);
             visit.present.forEach(this::add);
             load();
             if (!knowsIdle) {
@@ -503,6 +508,15 @@ public final class TierUpload {
             if (stream != null && stream.known) {
                 gone.add(id);
             }
+        }
+    }
+
+    /** Readers of a pruned folder must know where its copy begins, so its stream stays awake until a look has succeeded. */
+    private void forgetIdle(StreamId id) {
+        StreamUpload stream = streams.get(id);
+        forget(id);
+        if (stream != null && (!stream.known || stream.failed > 0) && objects.isStartUnknown(id)) {
+            sources.wakeIfPruned(id).forEach(this::add);
         }
     }
 

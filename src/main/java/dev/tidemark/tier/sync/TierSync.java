@@ -259,6 +259,12 @@ public final class TierSync {
         }
 
         @Override
+        public Collection<TierUpload.Source> wakeIfPruned(StreamId folder) {
+            LiveStream woken = shard.isPruned(folder) ? shard.wake(folder) : null;
+            return woken == null ? List.of() : shard.sources(woken);
+        }
+
+        @Override
         public void checkHistory() throws IOException {
             try {
                 if (isSingle && !shard.continuesQueue()) {
