@@ -240,6 +240,29 @@ class AuditTest {
         return new NewEvent("1".getBytes(StandardCharsets.UTF_8), "application/json", timeMs, null);
     }
 
+    @Test
+    void aLossBelowArchivedOrdinalsOfAWindowIsPendingUntilAnotherEventIsArchived() {
+        begin(Map.of(Setting.ACCEPTANCE_WINDOW, 2_000L));
+        world.keeper.open();
+        world.keeper.pass(5_000);
+        long nowMs = world.keeper.clock.wallMs();
+        succeeded(world.keeper.append(0, List.of(claiming(nowMs), claiming(nowMs), claiming(nowMs - 1_500))));
+        world.keeper.pass(1_000);
+        world.sealAndRun();
+        assertSum(3, 1, 2, 0, 0, 0, 0);
+        live().forEach(event -> world.keeper.liveLog.removeByOthers(stripe(), event.entry()));
+        world.killAndRestart(0);
+        world.keeper.pass(5_000);
+        world.sealAndRun();
+        assertSum(4, 1, 0, 0, 0, 3, 0);
+
+        succeeded(world.keeper.append(0, List.of(claiming(world.keeper.clock.wallMs()))));
+        assertSum(5, 1, 1, 0, 0, 3, 0);
+        world.keeper.pass(5_000);
+        world.sealAndRun();
+        assertSum(5, 2, 0, 3, 0, 0, 0);
+    }
+
     static IntStream seeds() {
         return IntStream.rangeClosed(1, Integer.getInteger("tidemark.audit.seeds", 40));
     }

@@ -9,6 +9,7 @@ import dev.tidemark.event.id.OrdinalRange;
 import dev.tidemark.event.id.OrdinalSet;
 import dev.tidemark.event.id.Position;
 import dev.tidemark.read.StreamAudit;
+import dev.tidemark.stream.StartLoss;
 import java.util.List;
 
 /**
@@ -31,6 +32,7 @@ final class StripeTally {
     private long voided;
     private long behindPassedOver;
     private long surplus;
+    private long lostAtStartThrough;
 
     /**
      * @param appended the last acknowledged ordinal
@@ -93,6 +95,16 @@ final class StripeTally {
         }
     }
 
+    /**
+     * Notes a loss that a start has found. With a window, its ordinals may lie below archived ones. Readers are told at once, but the archive
+     * counts them only with a later event, which may never come.
+     */
+    void lostAtStart(StartLoss loss) {
+        if (windowed && !watermark.isAfter(loss.newest())) {
+            lostAtStartThrough = loss.lastOrdinal();
+        }
+    }
+
     /** Takes the ordinals of a range that nothing accounts for yet, up to the last acknowledged one. */
     private List<OrdinalRange> take(long first, long last) {
         long from = windowed ? first : Math.max(first, archivedOrdinal + 1);
@@ -123,7 +135,7 @@ final class StripeTally {
         // With a window, the archive may already count some of the void ordinals.
         long voidNow = windowed ? Math.max(0, Math.min(rest, voided)) : voided;
         rest -= voidNow;
-        long pending = isPending() && (!windowed || rest > 0) ? 1 : 0;
+        long pending = Math.max(isPending() && (!windowed || rest > 0) ? 1 : 0, lostAtStartAmong(rest));
         return new StreamAudit.Stripe(
                 appended,
                 archived.uncounted() + archived.events(),
@@ -132,6 +144,17 @@ final class StripeTally {
                 archived.voided() + voidNow,
                 pending,
                 Math.abs(rest - pending) + surplus);
+    }
+
+    /** How many of the ordinals that nothing accounts for belong to {@link #lostAtStart}. */
+    private long lostAtStartAmong(long rest) {
+        if (lostAtStartThrough == 0) {
+            return 0;
+        }
+        long firstLater = Math.max(lostAtStartThrough, archivedOrdinal) + 1;
+        List<OrdinalRange> later =
+                firstLater > appended ? List.of() : unfolded.missing(new OrdinalRange(firstLater, appended));
+        return rest - later.stream().mapToLong(OrdinalRange::count).sum();
     }
 
     /** True if the ordinal that stands for a loss isn't announced yet, because no later event is archived. */
