@@ -223,8 +223,9 @@ abstract class NewerFormatContract {
             }
             List<String> before = files(tier);
             Signals.send("CONT", old.pid());
-            SOON.until(() -> List.of("shard 0 didn't start", "shard 1 didn't start").stream()
-                    .allMatch(text -> old.log().stream().anyMatch(line -> line.contains(text))));
+            SOON.until(
+                    () -> String.join("\n", old.log()),
+                    log -> log.contains("shard 0 didn't start") && log.contains("shard 1 didn't start"));
             assertTrue(serves(old, 0));
             assertEquals(before, files(tier));
 

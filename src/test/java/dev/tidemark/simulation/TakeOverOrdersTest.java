@@ -3,6 +3,7 @@ package dev.tidemark.simulation;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertSame;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.tidemark.read.TailAnswer;
 import dev.tidemark.read.View;
@@ -98,6 +99,30 @@ class TakeOverOrdersTest {
             s.world.bucket.put(name, late);
             s.run(5_000);
             goOn(s, stream);
+        });
+    }
+
+    @Test
+    void aPausedOwnerThatWakesOnAnEmptyRedisLearnsOfItsSuccessorFromTheTier() throws Exception {
+        ShardScene.play(Plan.Kind.CLUSTER, ShardScene.FOLDERS, s -> {
+            History stream = s.create(StreamKind.QUIET);
+            s.run(10_000);
+            Owner old = s.site.owner;
+            Shard ousted = s.site.shard(0);
+            old.machine.pause();
+            Owner successor = s.site.add();
+            s.world.time.run(5_000);
+            s.site.owner = successor;
+            s.append(stream);
+            s.await(s.writers.fold(stream));
+            s.site.kill(successor, false);
+            s.emptyRedis();
+            old.machine.wake();
+            s.world.time.run(10_000);
+            assertTrue(ousted.isFenced());
+            s.site.owner = old;
+            s.run(5_000);
+            s.checkWhole(stream);
         });
     }
 

@@ -245,7 +245,8 @@ public final class WithEnds extends WithTier {
 
         @Override
         public Future<Void> retell() {
-            return retelling.run();
+            // A Redis that has lost the voucher may have lost the claim of a successor too.
+            return tier.checkForSuccessor().compose(none -> retelling.run());
         }
 
         @Override

@@ -10,6 +10,7 @@ import dev.tidemark.tier.StreamObjects;
 import dev.tidemark.tier.TierOwner;
 import dev.tidemark.tier.segment.SegmentCache;
 import dev.tidemark.tier.segment.SegmentChain;
+import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Set;
@@ -93,6 +94,17 @@ public final class Tier {
     /** See {@link TierOwner#newestUploaded}; as it was when the tier was listed. */
     public Position newestAtStart() {
         return objects.newestUploaded;
+    }
+
+    /** Fails if a later server has claimed the tier, but not if the tier is away. Blocks, on the thread of {@link #upload}. */
+    public void checkForSuccessor() throws IOException {
+        try {
+            objects.look.now();
+        } catch (IOException e) {
+            if (owner.isFenced()) {
+                throw e;
+            }
+        }
     }
 
     /** The safe mark S. */

@@ -402,6 +402,14 @@ public final class TierSync {
                 .orElse(Future.succeededFuture(true));
     }
 
+    /** See {@link Tier#checkForSuccessor}. */
+    public Future<?> checkForSuccessor() {
+        return uploads.call(() -> {
+            tier.checkForSuccessor();
+            return this;
+        });
+    }
+
     /** Uploads all entries of the shared queue, or fails. */
     public Future<?> copyQueue() {
         return uploads.call(() -> {
