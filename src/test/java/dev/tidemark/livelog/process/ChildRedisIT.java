@@ -13,6 +13,7 @@ import dev.tidemark.livelog.RedisProcess;
 import dev.tidemark.livelog.redis.RedisFacts;
 import dev.tidemark.runtime.Clock;
 import dev.tidemark.support.Imitated;
+import dev.tidemark.support.Signals;
 import dev.tidemark.support.build.TestJvms;
 import dev.tidemark.support.client.PlainRedis;
 import io.vertx.core.Vertx;
@@ -354,8 +355,7 @@ final class ChildRedisIT {
     void aChildThatDoesNotShutDownIsEnded() throws IOException, InterruptedException {
         ChildRedis child = await(ChildRedis.start(
                 vertx, new ChildRedis.Settings(data, "always", 0, "", 10_000, 300), Clock.system(), () -> {}));
-        Process stop = new ProcessBuilder("sh", "-c", "kill -STOP " + child.pid()).start();
-        assertEquals(0, stop.waitFor());
+        Signals.send("STOP", child.pid());
         await(child.stop());
         await().until(() -> redisesHere().isEmpty());
     }
