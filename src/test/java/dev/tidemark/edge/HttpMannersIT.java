@@ -28,11 +28,19 @@ class HttpMannersIT {
     private static final int BODY_MAX = 16 << 20;
 
     @RegisterExtension
-    static final RunningServer SERVER =
+    static final RunningServer SERVER = new RunningServer(Map.of());
+
+    /** For the tests of its time limits, which a pause of this JVM would exceed in any other test. */
+    @RegisterExtension
+    static final RunningServer HASTY =
             new RunningServer(Map.of("TIDEMARK_HTTP_BODY_TIMEOUT", "2s", "TIDEMARK_HTTP_IDLE_TIMEOUT", "4s"));
 
     private static RawClient raw() throws IOException {
-        return new RawClient(URI.create(SERVER.url()).getPort());
+        return raw(SERVER);
+    }
+
+    private static RawClient raw(RunningServer server) throws IOException {
+        return new RawClient(URI.create(server.url()).getPort());
     }
 
     private static int ask(String request) throws IOException {
@@ -104,7 +112,7 @@ class HttpMannersIT {
     void whoSendsAByteNowAndThenIsEndedWithinABound() throws IOException {
         for (String start :
                 List.of(POST + "Content-Length: 1000\r\n\r\n", POST + "Transfer-Encoding: chunked\r\n\r\n3e8\r\n")) {
-            try (RawClient client = raw()) {
+            try (RawClient client = raw(HASTY)) {
                 client.send(start);
                 long startNs = System.nanoTime();
                 boolean over = false;
@@ -158,7 +166,7 @@ class HttpMannersIT {
         for (String rubbish : List.of("GET\r\n\r\n", "GET / HTTP/x.y\r\n\r\n")) {
             assertEquals(400, ask(rubbish), rubbish);
         }
-        try (RawClient client = raw()) {
+        try (RawClient client = raw(HASTY)) {
             // Control characters without end.
             byte[] controls = new byte[1 << 10];
             long startNs = System.nanoTime();
@@ -171,6 +179,6 @@ class HttpMannersIT {
             });
             Speed.expectSince("the close", startNs, 10_000);
         }
-        assertEquals(200, SERVER.api().get("/health/live").status());
+        assertEquals(200, HASTY.api().get("/health/live").status());
     }
 }

@@ -8,6 +8,7 @@ import dev.tidemark.archive.Trees;
 import dev.tidemark.livelog.RedisProcess;
 import dev.tidemark.support.ServerProcess;
 import dev.tidemark.support.Signals;
+import dev.tidemark.support.Speed;
 import dev.tidemark.support.Waiting;
 import dev.tidemark.support.client.Api;
 import dev.tidemark.support.cluster.LocalCluster;
@@ -36,6 +37,7 @@ import org.junit.jupiter.api.io.TempDir;
 class InterimIT {
 
     private static final String SHORT = "{\"live_max_events\":2}";
+    private static final long READ_WAITS_NS = 5_000_000_000L;
 
     @TempDir
     Path dir;
@@ -236,6 +238,17 @@ class InterimIT {
         first.kill();
 
         Api next = second.api();
+        long beganNs = System.nanoTime();
+        Api.Answer held = next.get(Api.stream("idle") + "/events");
+        if (held.status() != 200) {
+            // On a busy machine, the archives may take longer than a read waits.
+            assertEquals(503, held.status(), held::text);
+            assertTrue(System.nanoTime() - beganNs >= READ_WAITS_NS, held::text);
+            await(() -> !read(next, "idle").isEmpty());
+        } else {
+            assertEquals(2, held.json().getJsonArray("events").size(), held::text);
+        }
+        Speed.expectSince("the first read after a take-over", beganNs, READ_WAITS_NS / 1e6);
         assertEquals(numbers(1, 2), read(next, "idle"));
         assertEquals(
                 names.size() + 1,

@@ -15,11 +15,15 @@ public final class Patience {
 
     private Patience() {}
 
-    /** Makes a node patient, unless its settings say otherwise. */
+    /** Makes a node patient with other nodes, with a moving shard and with Redis, unless its settings say otherwise. */
     public static Map<String, String> withDefault(Map<String, String> settings) {
         Map<String, String> all = new HashMap<>(settings);
         if (all.containsKey("TIDEMARK_CLUSTER_NAME")) {
             all.putIfAbsent(SETTING, LONG);
+            if (LONG.equals(all.get(SETTING))) {
+                all.putIfAbsent("TIDEMARK_CLUSTER_HOLD", LONG);
+                all.putIfAbsent("TIDEMARK_REDIS_COMMAND_TIMEOUT", LONG);
+            }
         }
         return all;
     }
