@@ -26,7 +26,6 @@ import dev.tidemark.runtime.Clock;
 import dev.tidemark.server.config.Configuration;
 import dev.tidemark.server.config.ConfigurationKey;
 import dev.tidemark.server.config.EdgeSettings;
-import dev.tidemark.server.config.FreePorts;
 import dev.tidemark.server.health.RespHealth;
 import dev.tidemark.stream.Streams;
 import io.vertx.core.DeploymentOptions;
@@ -156,10 +155,10 @@ final class Edges {
                         .mapEmpty();
     }
 
-    /** Opens a free port on loopback, without TLS. */
+    /** Opens a port on loopback, without TLS. The system chooses it, because another process may take one that was found free. */
     Future<Void> deployOnLoopback(Backend backend) {
         try {
-            HttpOptions options = settings.http().forNodes(LOOPBACK, FreePorts.find(LOOPBACK), false);
+            HttpOptions options = settings.http().forNodes(LOOPBACK, 0, false);
             return deployHttp(1, backend, null, options, new Connections(EdgeSettings.CONNECTIONS_MIN, waiting));
         } catch (IOException e) {
             return Future.failedFuture(e);
