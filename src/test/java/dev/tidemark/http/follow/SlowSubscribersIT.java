@@ -117,6 +117,7 @@ class SlowSubscribersIT {
                 }
                 assertEquals(201, api.append("s", lines).status());
             }
+            long joinedNs = System.nanoTime();
             Crowd.Member slow = crowd.join("s", "after=earliest", Crowd.Pace.SLOW);
             Crowd.Member live = crowd.join("s", "", Crowd.Pace.FAST);
             crowd.await("hello", List.of(live), Crowd.Member::greeted);
@@ -134,7 +135,7 @@ class SlowSubscribersIT {
             }
             long last = next - 1;
             crowd.await("the last event", List.of(live), member -> member.last() == last);
-            assertTrue(slow.events() <= SECONDS_SLOW + 2, slow::toString);
+            assertTrue(slow.events() <= (System.nanoTime() - joinedNs) / 1e9 + 2, slow::toString);
             assertTrue(waitingMax > 0 && waitingMax <= WAITING_BYTES_MAX, "waiting " + waitingMax);
             slow.pace(Crowd.Pace.FAST);
             crowd.await("the last event", List.of(slow), member -> member.last() == last);
