@@ -490,7 +490,6 @@
             <palantirJavaFormat>
               <version>2.103.0</version>
             </palantirJavaFormat>
-            <removeUnusedImports/>
             <importOrder/>
           </java>
         </configuration>
