@@ -33,6 +33,11 @@ public final class CopiedPages {
         this.end = end;
     }
 
+    /** Id of the last event in the copy. */
+    public Position end() {
+        return end;
+    }
+
     /**
      * The beginning of a copy.
      *

@@ -10,6 +10,7 @@ import static org.junit.jupiter.api.Assertions.assertNotEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import dev.tidemark.archive.StreamRecords;
 import dev.tidemark.event.id.Position;
 import dev.tidemark.event.id.Problem;
 import dev.tidemark.event.id.StreamName;
@@ -375,7 +376,86 @@ class SpoiledCopiesTest {
         });
     }
 
+    /** The places are in the name, the capacity and the count of the index's first level, then of its first page. */
+    @ParameterizedTest
+    @ValueSource(ints = {0xd0, 0xe1, 0xe8, 0x80fa, 0x8101, 0x8108})
+    void aDamagedIndexIsFoundBeforeTheNextFold(int place) throws Exception {
+        run(false, "none", server -> {
+            server.archive("s", "first");
+            Position first = server.read("s").byId().lastKey();
+            settleAndStop(server);
+            DiskImage.flip(oldestFile(server, "s"), place, 4);
+            server.start();
+            server.archive("s", "second");
+            settleAndStop(server);
+            server.start();
+            ShardScene.Read read = server.read("s");
+            assertTrue(read.events().contains("second"), read::toString);
+            assertTrue(read.byId().containsKey(first) || History.liesIn(read.gaps(), first), read::toString);
+        });
+    }
+
     // ---- missing files
+
+    @Test
+    void aFileThatIsLostBeforeItsUploadHidesNoOlderEventOfTheTier() throws Exception {
+        run(true, "none", server -> {
+            server.archive("s", "one", "two");
+            server.stop();
+            server.startFromTier();
+            server.world.refusedWrites = "put s/.*seg";
+            for (String event : List.of("lost", "last")) {
+                server.kill();
+                server.world.time.run(DAY_MS);
+                server.start();
+                server.archive("s", event);
+                server.run(SETTLED_MS);
+            }
+            Position lost = List.copyOf(server.read("s").byId().keySet()).get(2);
+            server.kill();
+            List<String> files = rollFiles(server, "s");
+            for (String file : files.subList(0, files.size() - 1)) {
+                Files.delete(server.directory().resolve(file));
+            }
+            server.start();
+            for (String refused : List.of("put s/.*seg", "")) {
+                server.world.refusedWrites = refused;
+                server.run(400_000);
+                for (boolean descending : List.of(false, true)) {
+                    ShardScene.Read read = server.read("s", descending);
+                    assertEquals(List.of("one", "two", "last"), read.events());
+                    assertTrue(History.liesIn(read.gaps(), lost), read::toString);
+                }
+            }
+        });
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void aFolderWithoutItsRecordKeepsWhatItHasBeyondItsRow(boolean hasBase) throws Exception {
+        run(true, "1KiB", server -> {
+            server.world.refusedWrites = "put s/s/.*seg";
+            server.archive("s", "first");
+            if (hasBase) {
+                for (int i = 0; i < 4; i++) {
+                    server.archive(
+                            "s", server.world.random.longs(25).boxed().toList().toString());
+                }
+                server.run(SETTLED_MS);
+            }
+            server.archive("s", server.world.random.longs(400).boxed().toList().toString(), "in the folder");
+            List<String> events = new ArrayList<>(server.read("s").events());
+            settleAndStop(server);
+            Files.delete(oldestFile(server, "s").resolveSibling(StreamRecords.FILE));
+            server.start();
+            server.assertWhole("s", events);
+            events.add("later");
+            server.archive("s", "later");
+            settleAndStop(server);
+            server.start();
+            server.assertWhole("s", events);
+        });
+    }
 
     @ParameterizedTest
     @ValueSource(booleans = {false, true})

@@ -67,6 +67,12 @@ public final class RollFileHeader {
     /** The bytes from {@link #SPACING_AT} on in which the start of a file for blocks differs. */
     private static final byte[] FOR_BLOCKS = HexFormat.of().parseHex("a110cb696e64657832496e6465788f8f");
 
+    // The heads of the index's lists, up to capacity and count.
+    private static final byte[] FIRST_LEVEL_HEAD =
+            HexFormat.of().parseHex("24800040b90b696e64657832696e6465788e01000000008d");
+    private static final byte[] PAGE_HEAD = HexFormat.of().parseHex("18800040b905696e6465788d");
+    private static final byte[] PADDED_PAGE_HEAD = HexFormat.of().parseHex("1c800040b905696e6465788f8f8f8f8d");
+
     private static final int SPACING_AT = 0x87;
     private static final int WRITE_POSITION_AT = 0x40;
     private static final int WRITE_POSITION_END = 0x50;
@@ -164,14 +170,28 @@ public final class RollFileHeader {
         return isInside(last) ? last : 0;
     }
 
-    /** True if header and index have an excerpt as the file's last one. */
+    /** True if header and index have an excerpt as the file's last one, and the library can go on with that index. */
     public boolean endsWith(long number, long place) throws IOException {
         long indexed = number - number % spacing;
         return lastPlace() == place
                 && start.limit() >= LAST_INDEX_END
                 && start.getLong(WRITE_POSITION_AT + 8) == (place << 32 | number)
                 && start.getLong(LAST_INDEX_AT) == indexed + spacing
-                && lastKnown() == indexed;
+                && lastKnown() == indexed
+                && hasHeadsFor(indexed / spacing);
+    }
+
+    /** Compares the heads of the first level and of the last page. Only the library reads them. */
+    private boolean hasHeadsFor(long lastSlot) throws IOException {
+        int page = (int) (lastSlot / PLACES);
+        return isHead(KNOWN.length, FIRST_LEVEL_HEAD, page + 1)
+                && isHead(pages[page], pages[page] % 8 == 0 ? PADDED_PAGE_HEAD : PAGE_HEAD, lastSlot % PLACES + 1);
+    }
+
+    private boolean isHead(long at, byte[] head, long count) throws IOException {
+        ByteBuffer wanted = ByteBuffer.allocate(head.length + 16).order(ByteOrder.nativeOrder());
+        return read(at, wanted.capacity())
+                .equals(wanted.put(head).putLong(PLACES).putLong(count).flip());
     }
 
     /** True if a page of the index stands there. */

@@ -3,7 +3,6 @@ package dev.tidemark.archive.queue;
 import dev.tidemark.archive.format.ArchiveTotals;
 import dev.tidemark.archive.format.RollFileHeader;
 import dev.tidemark.archive.format.RollFiles;
-import dev.tidemark.shard.state.Found;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;

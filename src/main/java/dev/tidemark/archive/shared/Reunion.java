@@ -10,10 +10,12 @@ import dev.tidemark.archive.store.SmallArchive;
 import dev.tidemark.catalog.StreamRecord;
 import dev.tidemark.event.id.Position;
 import dev.tidemark.event.id.StreamId;
+import java.nio.file.Path;
 import java.util.ArrayList;
-import java.util.HashSet;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Set;
+import java.util.function.Consumer;
 import java.util.function.UnaryOperator;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
@@ -37,18 +39,23 @@ public final class Reunion {
     public StreamRecords.Listing of(StreamRecords.Listing found) {
         List<StreamRecord> streams = new ArrayList<>();
         List<StreamRecord> unfinished = new ArrayList<>(found.unfinished());
-        for (StreamRecord folder : found.streams()) {
+        Consumer<StreamRecord> take = folder -> {
             StreamRecord counts = folder.id().name().isShared() ? null : meet(folder);
             if (counts != null) {
                 (counts.deleted() ? unfinished : streams).add(counts);
             }
-        }
+        };
+        found.streams().forEach(take);
         unfinished.forEach(folder -> meetDeleted(folder.id()));
         unfinished.addAll(queue.catalog().tombstones());
-        Set<String> mended = addMissingFolders(found.streams());
-        List<StreamRecords.BadRecord> bad = found.bad().stream()
-                .filter(one -> !mended.contains(String.valueOf(one.folder().getFileName())))
-                .toList();
+        List<StreamRecords.BadRecord> bad = new ArrayList<>(found.bad());
+        for (StreamRecord mended : addMissingRecords(found)) {
+            // A folder that only lacked its record may have more than the row.
+            if (bad.removeIf(one -> isFolderOf(mended.id(), one))) {
+                take.accept(mended);
+            }
+        }
+        streams.sort(Comparator.comparing(record -> record.id().name()));
         return new StreamRecords.Listing(streams, unfinished, found.absent(), bad);
     }
 
@@ -143,25 +150,34 @@ public final class Reunion {
         }
     }
 
-    /** Writes the records of folders that rows name, and that weren't found. Gives their generations. */
-    private Set<String> addMissingFolders(List<StreamRecord> found) {
-        Set<Long> there =
-                found.stream().map(record -> record.id().generation().number()).collect(Collectors.toSet());
-        Set<String> added = new HashSet<>();
+    /** Writes the record of each young stream whose folder is gone or has no good record. */
+    private List<StreamRecord> addMissingRecords(StreamRecords.Listing found) {
+        Set<Long> there = found.streams().stream()
+                .map(record -> record.id().generation().number())
+                .collect(Collectors.toSet());
+        List<StreamRecord> added = new ArrayList<>();
         for (Row row : queue.rows.streams()) {
-            if (row.isYoung() && row.hasFolder() && !there.contains(row.generation)) {
+            if (row.isYoung()
+                    && !there.contains(row.generation)
+                    && (row.hasFolder() || found.bad().stream().anyMatch(one -> isFolderOf(row.id(), one)))) {
                 if (!row.summary().start().last.equals(Position.ZERO)) {
                     LOG.error(
                             "the folder of {} or its record is missing: readers get a gap for what it lacks", row.id());
                 }
                 try {
-                    queue.folders.put(queue.rows.record(row.head()));
-                    added.add(row.id().generation().toString());
+                    StreamRecord record = queue.rows.record(row.head());
+                    queue.folders.put(record);
+                    added.add(record);
                 } catch (ArchiveException e) {
                     LOG.error("{} can't be used: {}", row.id(), e.getMessage());
                 }
             }
         }
         return added;
+    }
+
+    private static boolean isFolderOf(StreamId stream, StreamRecords.BadRecord bad) {
+        return bad.folder()
+                .endsWith(Path.of(stream.name().diskName(), stream.generation().toString()));
     }
 }

@@ -286,7 +286,7 @@ class TierObjects {
     }
 
     /** Files that were lost don't count: the tier may have the only copy of their events. */
-    private static boolean hasExpiredBeyond(ArchiveReader archive, Position copied) {
+    static boolean hasExpiredBeyond(ArchiveReader archive, Position copied) {
         return archive.removed().stream()
                 .anyMatch(gap -> gap.reason() == Gap.Reason.EXPIRED && gap.to().isAfter(copied));
     }

@@ -79,11 +79,22 @@ final class TieredArchive implements ArchiveReader {
                 && (!index.isLoaded() || (index.of(stream).start() == null && continues(index.of(stream), localBegin)));
     }
 
-    /** True if the copy has events from before the local files, and reaches up to them. */
-    private static boolean continues(Copied copied, Position localBegin) {
+    /** True if the copy has events from before the local files, and only lost files lie between the two. */
+    private boolean continues(Copied copied, Position localBegin) {
         return !copied.segments().isEmpty()
                 && copied.segments().first().range().after().isBefore(localBegin)
-                && !copied.through().isBefore(localBegin);
+                && !TierObjects.hasExpiredBeyond(local, copied.through());
+    }
+
+    /** Adds to a page of the copy what was lost behind that before its upload, as far as it lies in {@code (after, through]}. */
+    private static ArchivePage withLostFiles(ArchivePage page, CopiedPages copied, Position after, Position through) {
+        Position from = Position.max(after, copied.end());
+        if (!through.isAfter(from)) {
+            return page;
+        }
+        List<Gap> gaps = new ArrayList<>(page.gaps());
+        gaps.add(new Gap(from, through, Gap.Reason.DAMAGED));
+        return new ArchivePage(page.events(), gaps, page.more());
     }
 
     /** The beginning of the copy, if events from before the local files are read there; else null. */
@@ -240,7 +251,9 @@ final class TieredArchive implements ArchiveReader {
         if (copied == null) {
             return local.read(after, through, eventsMax, bytesMax, sieve);
         }
-        ArchivePage page = copied.read(after, Position.min(through, begin), eventsMax, bytesMax, sieve);
+        Position limit = Position.min(through, begin);
+        ArchivePage older = copied.read(after, limit, eventsMax, bytesMax, sieve);
+        ArchivePage page = older.more() ? older : withLostFiles(older, copied, after, limit);
         boolean goesOn = Position.min(through, readableThrough()).isAfter(begin);
         if (page.more() || !goesOn) {
             return page;
@@ -278,7 +291,9 @@ final class TieredArchive implements ArchiveReader {
         if (copied == null) {
             return local.readReverse(before, from, eventsMax, bytesMax, sieve);
         }
-        ArchivePage older = copied.readReverse(Position.min(before, begin.next()), from, eventsMax, bytesMax, sieve);
+        Position top = Position.min(before, begin.next());
+        ArchivePage older = withLostFiles(
+                copied.readReverse(top, from, eventsMax, bytesMax, sieve), copied, from.previous(), top.previous());
         List<Gap> gaps = new ArrayList<>(older.gaps());
         gaps.addAll(newer.gaps());
         return new ArchivePage(older.events(), gaps, older.more());
@@ -353,6 +368,8 @@ final class TieredArchive implements ArchiveReader {
     private ObjectStore.@Nullable Stored segmentAfter(Position after) {
         Position begin = localBegin();
         CopiedPages known = after.isBefore(begin) ? copied(begin) : null;
-        return known == null ? null : index.of(stream).segments().after(after).object();
+        return known == null || !after.isBefore(known.end())
+                ? null
+                : index.of(stream).segments().after(after).object();
     }
 }

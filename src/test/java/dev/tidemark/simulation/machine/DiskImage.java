@@ -106,7 +106,7 @@ public final class DiskImage {
         return at >= 0;
     }
 
-    private static void flip(Path file, long at, int bit) throws IOException {
+    public static void flip(Path file, long at, int bit) throws IOException {
         try (RandomAccessFile bytes = new RandomAccessFile(file.toFile(), "rw")) {
             bytes.seek(at);
             int before = bytes.read();
