@@ -1,16 +1,17 @@
 package dev.tidemark.archive;
 
-import dev.tidemark.archive.data.Disk;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.UncheckedIOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.FileVisitResult;
 import java.nio.file.Files;
+import java.nio.file.LinkOption;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.nio.file.SimpleFileVisitor;
 import java.nio.file.attribute.BasicFileAttributes;
+import java.util.Comparator;
 import java.util.stream.Stream;
 
 /** Folders with all that is in them, for tests. Roll files are full of holes: a copy keeps them, or it would fill a disk. */
@@ -64,10 +65,16 @@ public final class Trees {
         return all.build();
     }
 
-    /** Removes a folder; what is gone already is no error. */
+    /** Removes a folder; what is gone already is no error. A simulation may call this, although its thread counts as an event loop. */
     public static void delete(Path root) {
         try {
-            Disk.deleteTree(root);
+            if (Files.exists(root, LinkOption.NOFOLLOW_LINKS)) {
+                try (Stream<Path> all = walk(root)) {
+                    for (Path entry : all.sorted(Comparator.reverseOrder()).toList()) {
+                        Files.deleteIfExists(entry);
+                    }
+                }
+            }
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }

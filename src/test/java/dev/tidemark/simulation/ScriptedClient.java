@@ -1,6 +1,6 @@
 package dev.tidemark.simulation;
 
-import dev.tidemark.archive.data.Disk;
+import dev.tidemark.archive.Trees;
 import dev.tidemark.backend.Backend;
 import dev.tidemark.event.Event;
 import dev.tidemark.event.ExpectedEnd;
@@ -74,7 +74,7 @@ class ScriptedClient {
 
     /** Starts on an empty directory and an empty Redis. */
     void startFromTier() throws IOException {
-        Disk.deleteTree(directory());
+        Trees.delete(directory());
         world.redis.restore(new FakeLiveLog().image());
         start();
     }

@@ -1,6 +1,6 @@
 package dev.tidemark.simulation.machine;
 
-import dev.tidemark.archive.data.Disk;
+import dev.tidemark.archive.Trees;
 import dev.tidemark.archive.queue.ArchiveFolder;
 import java.io.IOException;
 import java.io.InputStream;
@@ -60,7 +60,7 @@ public final class DiskImage {
     }
 
     public void putBack(Path root) throws IOException {
-        Disk.deleteTree(root);
+        Trees.delete(root);
         for (String name : files.keySet()) {
             putBack(root, name);
         }
