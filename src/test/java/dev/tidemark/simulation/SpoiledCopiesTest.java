@@ -554,6 +554,34 @@ class SpoiledCopiesTest {
         });
     }
 
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void aMissingFileOfTheQueueIsJudgedByItsOwnEntriesOnceAnotherFollows(boolean isUploaded) throws Exception {
+        run(true, "2KiB", server -> {
+            server.archive("s", "one");
+            compact(server);
+            settleAndStop(server);
+            server.world.refusedWrites = "put .*seg";
+            server.start();
+            if (!isUploaded) {
+                server.archive("s", "two");
+                compact(server);
+            }
+            server.kill();
+            Files.delete(oldestFile(server, QUEUE));
+            if (!isUploaded) {
+                assertHas(server.site.tryStart(), "needs-shared-queue");
+                return;
+            }
+            server.start();
+            // The start has asked for a compaction, which begins a file. Its upload is refused, so the compaction
+            // doesn't end.
+            server.run(SETTLED_MS);
+            server.killAndStart();
+            server.assertWhole("s", "one");
+        });
+    }
+
     @Test
     void theOldestFileIsAGapInTheTierIfItWasLostBeforeItsUpload() throws Exception {
         run(true, "none", server -> {

@@ -130,7 +130,7 @@ public final class SharedFiles implements Folders {
             throws IOException {
         Path folder = archives.stream(entries).path();
         for (int cycle : AbsentFiles.of(folder, archives.stream(index).path())) {
-            if (areNeeded && !queue.log().isCopied(RollFiles.HOURLY.last(cycle).ms())) {
+            if (areNeeded && !queue.log().isAbsentFileCopied(cycle)) {
                 throw new IllegalStateException(folder.resolve(RollFiles.HOURLY.fileName(cycle))
                         + ", a file of the shared queue, is missing. Put it back. To go on with gaps in the young streams, remove "
                         + data.path().resolve(NEEDED));

@@ -27,6 +27,7 @@ import java.util.Map;
 import java.util.NavigableMap;
 import java.util.TreeMap;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -169,6 +170,19 @@ final class SharedLog {
     boolean isCopied(long through) {
         QueueCopy uploaded = copy;
         return uploaded != null && uploaded.through().ms() >= Math.min(through, written);
+    }
+
+    /** True if the copy has all entries of a file that is gone. A later file tells where those ended. */
+    boolean isAbsentFileCopied(int cycle) {
+        Position before = at(RollFiles.HOURLY.startMs(cycle) - 1);
+        long fileEnd = RollFiles.HOURLY.last(cycle).ms();
+        ArchivePage later = entries.read(before, Position.MAX, 1, 1);
+        long last = Stream.concat(entries.removed().stream(), later.gaps().stream())
+                .mapToLong(gap -> gap.to().ms())
+                .filter(end -> end > before.ms() && later.events().count() > 0)
+                .max()
+                .orElse(fileEnd);
+        return isCopied(Math.min(last, fileEnd));
     }
 
     /** False if the newest entries of the copy weren't written here. Each number would then stand for two entries. Any thread. */
