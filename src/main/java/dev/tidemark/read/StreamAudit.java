@@ -24,7 +24,7 @@ public record StreamAudit(Generation generation, long checkedMs, List<Stripe> st
      * @param live events above W, counted in Redis, and those that only memory still has
      * @param lost events announced as lost, counted by the archive, and entries that an adopted stream missed since W
      * @param voided ordinals of refused appends, counted by the archive up to W, and by keeper and entries above W
-     * @param pending ordinals of a loss at a start that the archive doesn't count yet; at most 1 without a window
+     * @param pending ordinals of a loss at a start that the archive doesn't count yet
      * @param mismatches ordinals accounted for not at all, or more than once
      */
     public record Stripe(

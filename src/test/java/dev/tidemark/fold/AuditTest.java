@@ -162,6 +162,18 @@ class AuditTest {
         assertSum(8, 7, 0, 1, 0, 0, 0);
     }
 
+    @Test
+    void knownOrdinalsBeforeThatOfAPossibleLossArePendingWithIt() {
+        succeeded(world.keeper.append(6));
+        world.keeper.liveLog.removeByOthers(stripe(), live().get(2).entry());
+        world.keeper.redisRestarted();
+        world.stopMachineAndRestart(0);
+        assertSum(7, 0, 5, 0, 0, 2, 0);
+        succeeded(world.keeper.append(1));
+        world.sealAndRun();
+        assertSum(8, 6, 0, 2, 0, 0, 0);
+    }
+
     // ---- one moment
 
     @Test

@@ -135,7 +135,9 @@ final class StripeTally {
         // With a window, the archive may already count some of the void ordinals.
         long voidNow = windowed ? Math.max(0, Math.min(rest, voided)) : voided;
         rest -= voidNow;
-        long pending = Math.max(isPending() && (!windowed || rest > 0) ? 1 : 0, lostAtStartAmong(rest));
+        long pending = windowed
+                ? Math.max(isPending() && rest > 0 ? 1 : 0, lostAtStartAmong(rest))
+                : isPending() ? 1 + missing(archivedOrdinal + 1, passedOver - 1) : 0;
         return new StreamAudit.Stripe(
                 appended,
                 archived.uncounted() + archived.events(),
@@ -151,10 +153,16 @@ final class StripeTally {
         if (lostAtStartThrough == 0) {
             return 0;
         }
-        long firstLater = Math.max(lostAtStartThrough, archivedOrdinal) + 1;
-        List<OrdinalRange> later =
-                firstLater > appended ? List.of() : unfolded.missing(new OrdinalRange(firstLater, appended));
-        return rest - later.stream().mapToLong(OrdinalRange::count).sum();
+        return rest - missing(Math.max(lostAtStartThrough, archivedOrdinal) + 1, appended);
+    }
+
+    /** How many ordinals of a range above W nothing accounts for. */
+    private long missing(long first, long last) {
+        return first > last
+                ? 0
+                : unfolded.missing(new OrdinalRange(first, last)).stream()
+                        .mapToLong(OrdinalRange::count)
+                        .sum();
     }
 
     /** True if the ordinal that stands for a loss isn't announced yet, because no later event is archived. */
