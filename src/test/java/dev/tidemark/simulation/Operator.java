@@ -186,11 +186,14 @@ record Operator(World world, Site site, Model model) implements ClusterAdmin.Pee
     /** Makes a backup, and lets clients go on. Then loses the nodes, Redis and the tier, and starts new nodes from the backup. */
     void restoreAfter(Runnable traffic, List<History> streams, int shards) throws IOException {
         MemoryStore saved = new MemoryStore();
-        Backup backup = Backup.open(saved);
         Map<History, Position> cuts = new LinkedHashMap<>();
-        for (History stream : streams) {
-            cuts.put(stream, save(stream, backup));
+        List<String> holes = saveAll(streams, saved, cuts);
+        if (!holes.isEmpty() && holes.stream().allMatch(hole -> hole.startsWith(StreamKind.AGING.stream + " "))) {
+            // Retention has overtaken the backup, which says so.
+            saved = new MemoryStore();
+            holes = saveAll(streams, saved, cuts);
         }
+        world.check(holes.isEmpty(), "the backup has holes: %s", holes);
         traffic.run();
         site.awaitResponses();
         site.killAll();
@@ -215,6 +218,16 @@ record Operator(World world, Site site, Model model) implements ClusterAdmin.Pee
         site.plan.settings().put("cluster.shards", Integer.toString(shards));
         model.restore(cuts);
         site.start();
+    }
+
+    /** Notes each stream's cut, and gives the holes that the backup reports. */
+    private List<String> saveAll(List<History> streams, MemoryStore to, Map<History, Position> cuts)
+            throws IOException {
+        Backup backup = Backup.open(to);
+        for (History stream : streams) {
+            cuts.put(stream, save(stream, backup));
+        }
+        return backup.holes();
     }
 
     private Position save(History stream, Backup backup) throws IOException {

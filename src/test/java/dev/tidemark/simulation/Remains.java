@@ -13,6 +13,7 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Arrays;
+import java.util.BitSet;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.regex.Pattern;
@@ -61,18 +62,23 @@ final class Remains {
 
     private void search(byte[] bytes, String place) {
         String text = new String(bytes, StandardCharsets.ISO_8859_1);
-        if (text.contains("<<")) {
-            MARK.matcher(text).results().forEach(mark -> found.put(mark.group(), place));
-        }
+        // Compression may join the pieces of two texts to a third, so a block counts by what it holds.
+        BitSet inBlocks = new BitSet();
         String blockBegins = "\2\5\0\0";
         for (int at = text.indexOf(blockBegins); at >= 0; at = text.indexOf(blockBegins, at + 1)) {
             Excerpt block = new Excerpt();
             try {
-                var unused = block.load(bytes, at);
+                inBlocks.set(at, block.load(bytes, at));
             } catch (ArchiveException onlyLooksSo) {
                 continue;
             }
             block.eachPart(event -> search(event.payload(), place));
+        }
+        if (text.contains("<<")) {
+            MARK.matcher(text)
+                    .results()
+                    .filter(mark -> !inBlocks.get(mark.start()))
+                    .forEach(mark -> found.put(mark.group(), place));
         }
     }
 }
