@@ -114,6 +114,17 @@ public final class MemberDirectory {
                                 .map(found)));
     }
 
+    /** Deletes a member if its head was deleted. The head's shard is asked within the turn of the name, as in {@link #conform}. */
+    public Future<Void> removeIf(KeeperStream member, Supplier<Future<Boolean>> isHeadDeleted) {
+        return streams.changes.run(
+                member.name(),
+                () -> isHeadDeleted
+                        .get()
+                        .compose(is -> is && !member.isDeleted()
+                                ? streams.remove(member).mapEmpty()
+                                : Future.succeededFuture()));
+    }
+
     /** Only the head's deletion, or a new stream of that name, ends a member. */
     private Future<Void> conform(StreamRecord head, int index) {
         KeeperStream there = streams.find(head.id().name());

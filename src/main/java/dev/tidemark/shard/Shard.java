@@ -448,6 +448,13 @@ public final class Shard {
                         .recover(failure -> Future.failedFuture(stream.isDeleted() ? Problem.noStream(name) : failure));
     }
 
+    private Future<Boolean> hasTombstone(StreamId stream) {
+        return storage.tier()
+                .map(tier -> tier.hasTombstone(stream))
+                .orElseGet(
+                        () -> Future.failedFuture(Problem.unavailable(Problem.Stored.NO, "the tier can't be reached")));
+    }
+
     /** The parts of a cluster's shard that answer requests, and an implementation of each of {@link #CALLS}. */
     public record InCluster(Backend backend, Map<Class<?>, Object> calls) {}
 
@@ -462,7 +469,8 @@ public final class Shard {
                 .at(Shards.home(id.name(), options.shards()), EraseCalls.class)
                 .erased(id));
         MemberDirectory directory = new MemberDirectory(streams, liveLog::isTaken, ids.ids, clock);
-        MemberShard members = MemberShard.start(number, directory, reads, this::foldNow, cluster, steps::areStopping);
+        MemberShard members = MemberShard.start(
+                number, directory, reads, this::foldNow, this::hasTombstone, cluster, steps::areStopping);
         SpreadPruning pruning = new SpreadPruning(cluster);
         vertx.setPeriodic(SpreadPruning.ROUND_MS, timer -> {
             if (steps.areStopping()) {

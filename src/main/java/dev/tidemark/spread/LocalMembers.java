@@ -27,6 +27,7 @@ public final class LocalMembers implements MemberCalls {
     private final MemberDirectory directory;
     private final StreamReads reads;
     private final FoldRequests folds;
+    private final Function<StreamId, Future<Boolean>> hasTombstone;
     private final MemberNews news;
     private final SpreadPorts ports;
 
@@ -35,12 +36,14 @@ public final class LocalMembers implements MemberCalls {
             MemberDirectory directory,
             StreamReads reads,
             FoldRequests folds,
+            Function<StreamId, Future<Boolean>> hasTombstone,
             MemberNews news,
             SpreadPorts ports) {
         this.shard = shard;
         this.directory = directory;
         this.reads = reads;
         this.folds = folds;
+        this.hasTombstone = hasTombstone;
         this.news = news;
         this.ports = ports;
     }
@@ -79,6 +82,14 @@ public final class LocalMembers implements MemberCalls {
                 : directory
                         .conform(name, Math.floorMod(shard - home, count), () -> ports.record(home, name))
                         .map(LocalMembers::text);
+    }
+
+    @Override
+    public Future<Boolean> wasDeleted(StreamId id) {
+        return hasTombstone
+                .apply(id)
+                .compose(has -> describe(id.name())
+                        .map(ours -> has && directory.streams().find(id) == null));
     }
 
     @Override

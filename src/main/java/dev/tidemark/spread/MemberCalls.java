@@ -24,6 +24,9 @@ public interface MemberCalls {
      * @return the head's record that the member has followed, as {@link #describe} gives it */
     Future<String> conform(StreamName name);
 
+    /** True if the shard hasn't got a stream, and the tier tells of its deletion. Fails as {@link #describe} does, or if the tier is away. */
+    Future<Boolean> wasDeleted(StreamId stream);
+
     /**
      * Tells a member of the others, and asks where it stands.
      *

@@ -1,9 +1,12 @@
 package dev.tidemark.spread;
 
+import dev.tidemark.event.id.StreamId;
 import dev.tidemark.keeper.MemberDirectory;
 import dev.tidemark.read.StreamReads;
 import dev.tidemark.retention.FoldRequests;
+import io.vertx.core.Future;
 import java.util.function.BooleanSupplier;
+import java.util.function.Function;
 
 /**
  * The parts that a cluster's shard has for spread streams.
@@ -14,6 +17,7 @@ public record MemberShard(SpreadChanges streams, MemberNews news, LocalMembers c
     /**
      * Puts the parts together, and goes on with the changes that the last owner has begun.
      *
+     * @param hasTombstone asks the tier whether a stream of this shard was deleted
      * @param stopping true once the shard leaves this node
      */
     public static MemberShard start(
@@ -21,11 +25,13 @@ public record MemberShard(SpreadChanges streams, MemberNews news, LocalMembers c
             MemberDirectory directory,
             StreamReads reads,
             FoldRequests folds,
+            Function<StreamId, Future<Boolean>> hasTombstone,
             SpreadPorts ports,
             BooleanSupplier stopping) {
         MemberNews news = new MemberNews(directory, ports, stopping);
         SpreadChanges changes = new SpreadChanges(directory, ports, stopping);
         changes.resume();
-        return new MemberShard(changes, news, new LocalMembers(shard, directory, reads, folds, news, ports));
+        return new MemberShard(
+                changes, news, new LocalMembers(shard, directory, reads, folds, hasTombstone, news, ports));
     }
 }

@@ -38,6 +38,7 @@ import org.slf4j.LoggerFactory;
 public final class SpreadChanges implements Streams {
     private static final Logger LOG = LoggerFactory.getLogger(SpreadChanges.class);
     private static final long RETRY_MS = 200;
+    private static final long LOOK_AGAIN_MS = 5_000;
 
     private final MemberDirectory directory;
     private final StreamDirectory streams;
@@ -67,8 +68,29 @@ public final class SpreadChanges implements Streams {
                 settle(stream)
                         .onFailure(failure ->
                                 LOG.warn("the members of {} may differ: {}", stream.id(), failure.getMessage()));
+            } else if (member != null) {
+                lookForHead(stream);
             }
         }
+    }
+
+    /**
+     * Ends a member that has outlived its stream: Redis was lost when the tier had only the head's deletion. A head that is merely missing
+     * ends no member, which may have the last events of the stream.
+     */
+    private void lookForHead(KeeperStream member) {
+        if (member.isDeleted() || stopping.getAsBoolean()) {
+            return;
+        }
+        int home = Shards.home(member.name(), ports.shards().count());
+        ports.record(home, member.name())
+                .compose(head -> head.filter(one -> one.id().equals(member.id()))
+                                .isPresent()
+                        ? Future.succeededFuture()
+                        : directory.removeIf(
+                                member,
+                                () -> ports.shards().at(home, MemberCalls.class).wasDeleted(member.id())))
+                .onFailure(away -> ports.loops().loop().schedule(LOOK_AGAIN_MS, () -> lookForHead(member)));
     }
 
     @Override

@@ -25,6 +25,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.NavigableSet;
+import java.util.TreeMap;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -244,6 +245,36 @@ class SpreadFaultsTest {
             scene.settle();
             scene.checkWhole(stream);
         });
+    }
+
+    /** The tier has the members, and nothing of the head but its tombstone, or not even that. */
+    @ParameterizedTest
+    @ValueSource(booleans = {true, false})
+    void membersThatComeBackWithoutTheirHeadEndOnlyIfThatWasDeleted(boolean hasTombstone) throws Exception {
+        NodeScene.play(scene -> {
+            History stream = scene.create(SPREAD);
+            scene.await(scene.writers().fold(stream));
+            scene.site().run(5_000);
+            Map<String, byte[]> ofHead = scene.world().folders.get(folderOf(scene, 0));
+            Map<String, byte[]> ofMember = scene.world().folders.get(folderOf(scene, 1));
+            Map<String, byte[]> saved = new TreeMap<>(ofMember);
+            saved.keySet().removeIf(name -> !name.startsWith("s/spread/"));
+            scene.await(scene.writers().delete(stream));
+            scene.site().run(5_000);
+            scene.site().killAll();
+            ofMember.keySet().removeIf(name -> name.startsWith("deleted/"));
+            ofMember.putAll(saved);
+            ofHead.keySet().removeIf(name -> !hasTombstone && name.startsWith("deleted/"));
+            scene.shards().emptyRedis();
+            scene.site().start();
+            scene.settle();
+            scene.site().run(20_000);
+            assertEquals(!hasTombstone, ofMember.keySet().stream().anyMatch(name -> name.startsWith("s/spread/")));
+        });
+    }
+
+    private static String folderOf(NodeScene scene, int member) {
+        return "shard-" + scene.site().shardOf(SPREAD.stream, member) + "/";
     }
 
     @Test

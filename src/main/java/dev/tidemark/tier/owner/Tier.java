@@ -107,6 +107,11 @@ public final class Tier {
         }
     }
 
+    /** True if a shard's stream was deleted, as far as its {@link Tombstones} still tell. Blocks. */
+    public boolean hasTombstone(StreamId stream) throws IOException {
+        return objects.hasTombstone(stream);
+    }
+
     /** The safe mark S. */
     public Position safe(StreamId stream) {
         return index.safeMark(stream);

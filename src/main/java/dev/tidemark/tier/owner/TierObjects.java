@@ -239,6 +239,10 @@ class TierObjects {
         feet.remove(StreamObjects.of(stream));
     }
 
+    boolean hasTombstone(StreamId stream) throws IOException {
+        return Tombstones.has(store, stream, 0);
+    }
+
     // ---- segments
 
     /**

@@ -410,6 +410,11 @@ public final class TierSync {
         });
     }
 
+    /** See {@link Tier#hasTombstone}. */
+    public Future<Boolean> hasTombstone(StreamId stream) {
+        return uploads.call(() -> tier.hasTombstone(stream));
+    }
+
     /** Uploads all entries of the shared queue, or fails. */
     public Future<?> copyQueue() {
         return uploads.call(() -> {
