@@ -5,6 +5,7 @@ import static dev.tidemark.simulation.Plan.Kind.SERVER;
 import static dev.tidemark.simulation.ShardScene.play;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.tidemark.event.id.Gap;
@@ -39,6 +40,20 @@ class StoredLossTest {
             s.world.redis.accept();
             s.run(2_000);
             s.assertLacks("s", lost);
+        });
+    }
+
+    @Test
+    void aStreamThatWasEmptyWhenRedisWasLostHasNoGapAtTheFirstCursor() throws Exception {
+        ShardScene.play(Plan.Kind.CLUSTER, ShardScene.FOLDERS, s -> {
+            s.create("s", Map.of());
+            s.read("s");
+            s.run(6_000);
+            s.emptyRedis();
+            s.run(90_000);
+            s.stopAndStart();
+            s.assertWhole("s");
+            assertNull(s.kept("s").lossAtStart(0));
         });
     }
 

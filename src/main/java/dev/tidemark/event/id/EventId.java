@@ -34,6 +34,9 @@ public record EventId(long number) implements Comparable<EventId> {
 
     public static final long LOW_MASK = (1L << LOW_BITS) - 1;
 
+    /** The position of the number 0, which as a cursor stands before all events. So no reader could pass a gap that ends here. */
+    public static final Position BEGINNING = new Position(EPOCH_MS, 0);
+
     public EventId {
         if (number < 0) {
             throw new IllegalArgumentException("an event id's number is not negative: " + number);

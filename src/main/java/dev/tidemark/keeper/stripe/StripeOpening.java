@@ -308,7 +308,7 @@ public final class StripeOpening {
             // An entry was there and is gone. It wasn't trimmed, since trimmed entries are at or below W.
             through = Position.max(through, there.lastGenerated());
         }
-        if (through.ms() < EventId.EPOCH_MS) {
+        if (!through.isAfter(EventId.BEGINNING)) {
             // The predecessor hadn't handed out any id.
             return Position.ZERO;
         }

@@ -258,11 +258,11 @@ public final class RangeRead implements Reads.Scan {
                 source.takeSkipped());
     }
 
-    /** False for the rest of a gap that a reader has passed: a cursor can't name the positions behind a millisecond's last id. */
+    /** False for the rest of a gap that a reader has passed: a cursor can't name the positions before the first id, or behind a millisecond's last. */
     private boolean hasRoom(Gap gap) {
         return source.generation().isAdopted()
                 || gap.events() > 0
-                || gap.from().ms() != gap.to().ms()
-                || gap.from().seq() < EventId.LOW_MASK;
+                || (gap.to().isAfter(EventId.BEGINNING)
+                        && (gap.from().ms() != gap.to().ms() || gap.from().seq() < EventId.LOW_MASK));
     }
 }
