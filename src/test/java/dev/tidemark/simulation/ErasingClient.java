@@ -9,6 +9,7 @@ import dev.tidemark.event.id.StreamName;
 import dev.tidemark.ingest.AppendRequest;
 import dev.tidemark.ingest.ProducerHeaders;
 import dev.tidemark.read.Seam;
+import dev.tidemark.read.StreamAudit;
 import dev.tidemark.read.View;
 import dev.tidemark.simulation.machine.World;
 import io.vertx.core.Future;
@@ -79,7 +80,10 @@ final class ErasingClient {
         List<String> batch = Stream.generate(() -> "<<e" + sent++ + ">>")
                 .limit(world.oneIn(2) ? 1 : 40)
                 .toList();
-        int member = world.random.nextInt(kind.members());
+        append(batch, world.random.nextInt(kind.members()));
+    }
+
+    private void append(List<String> batch, int member) {
         client.connection = "c" + sent;
         var request = client.appending(
                 NAME.value(),
@@ -179,7 +183,15 @@ final class ErasingClient {
                     !isErased.test(id) || !left.containsKey(text), "%s is still in %s", id, left.get(text)));
         }
         world.check(site.owner.await("a read", read()), "%s can't be read", NAME);
-        var audit = site.call("audit " + NAME, backend -> backend.reads().audit(NAME));
+        var audit = audit();
+        if (audit.succeeded() && audit.result().mismatches() > 0 && model.hasLostData()) {
+            // A loss is a mismatch until an event of the same member follows it into the archive.
+            IntStream.range(0, kind.members()).forEach(member -> append(List.of("<<e" + sent++ + ">>"), member));
+            site.owner.await(
+                    "a fold",
+                    site.send(NAME, "fold " + NAME, backend -> backend.folds().foldNow(NAME)));
+            audit = audit();
+        }
         world.check(audit.succeeded() && audit.result().mismatches() == 0, "the audit finds %s", audit);
         world.check(
                 site.owner.await(
@@ -190,6 +202,10 @@ final class ErasingClient {
                                 backend -> backend.ingest().delete(NAME))),
                 "%s stays",
                 NAME);
+    }
+
+    private Future<StreamAudit> audit() {
+        return site.call("audit " + NAME, backend -> backend.reads().audit(NAME));
     }
 
     private boolean isSweeping() {

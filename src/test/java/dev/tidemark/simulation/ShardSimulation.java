@@ -7,6 +7,7 @@ import dev.tidemark.event.id.Position;
 import dev.tidemark.event.id.StreamId;
 import dev.tidemark.event.id.StreamName;
 import dev.tidemark.keeper.KeeperStream;
+import dev.tidemark.read.StreamAudit;
 import dev.tidemark.read.View;
 import dev.tidemark.runtime.ClientMemory;
 import dev.tidemark.runtime.MemoryUse;
@@ -350,8 +351,18 @@ final class ShardSimulation {
                     .filter(group -> group.exists)
                     .forEach(group -> consumers.drain(stream, group, lastChangeMs));
             consumers.list(stream);
-            var audit =
-                    site.call("audit " + stream.id, backend -> backend.reads().audit(stream.kind.stream));
+            var audit = audit(stream);
+            if (audit.succeeded()
+                    && audit.result().mismatches() > 0
+                    && stream.kind.members() > 1
+                    && model.hasLostData()) {
+                // A loss is a mismatch until an event of the same member follows it into the archive.
+                for (int member = 0; member < stream.kind.members(); member++) {
+                    site.owner.await("an append", writers.appendTo(stream, member, 1));
+                }
+                site.owner.await("a fold", writers.fold(stream));
+                audit = audit(stream);
+            }
             world.check(
                     audit.succeeded() && audit.result().mismatches() == 0,
                     "the audit of %s finds %s",
@@ -365,6 +376,10 @@ final class ShardSimulation {
                         event.id);
             }
         }
+    }
+
+    private Future<StreamAudit> audit(History stream) {
+        return site.call("audit " + stream.id, backend -> backend.reads().audit(stream.kind.stream));
     }
 
     private void readWhole(History stream) {
