@@ -45,9 +45,7 @@ public final class LocalShards implements ShardHost {
     /** Pause before a move begins. The shard that moved last opens its streams meanwhile, and its clients wait for that. */
     private static final long REST_MS = 300;
 
-    /** Time after which a preparation is thrown away. Its shard has gone to another node then, or stays where it was. */
-    private static final long PREPARED_MS = 60_000;
-
+    private static final long PREPARED_MS_MAX = 60_000;
     private static final long FETCH_AGAIN_MS = 1_000;
     /** Time for the last folds and uploads if earlier steps have used up {@code shutdown_timeout}. */
     private static final long LAST_FOLD_MS_MIN = 1_000;
@@ -213,7 +211,12 @@ public final class LocalShards implements ShardHost {
         shard.prepared = shard.prepared.transform(ended -> shard.server.prepare());
         int preparation = ++shard.preparations;
         return shard.prepared.andThen(
-                ended -> vertx.setTimer(PREPARED_MS, timer -> expire(number, epoch, preparation)));
+                ended -> vertx.setTimer(preparedMs(), timer -> expire(number, epoch, preparation)));
+    }
+
+    /** Time after which a preparation is thrown away. Its shard has gone to another node then, or stays where it was. */
+    private long preparedMs() {
+        return Math.min(PREPARED_MS_MAX, directories.keptMs());
     }
 
     private void expire(int number, long epoch, int preparation) {
@@ -417,7 +420,7 @@ public final class LocalShards implements ShardHost {
         if (successor != null && shard.isReplaced) {
             // The successor removes the directories of all others.
             successor.prepared = successor.prepared.eventually(() -> stopped);
-            vertx.setTimer(PREPARED_MS, timer -> dropSuccessor(number, successor));
+            stopped.onComplete(ended -> vertx.setTimer(preparedMs(), timer -> dropSuccessor(number, successor)));
         } else {
             dropSuccessor(number, successor);
         }

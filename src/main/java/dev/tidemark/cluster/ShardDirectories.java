@@ -56,6 +56,14 @@ final class ShardDirectories {
         return disk.failure();
     }
 
+    /**
+     * Longest stay of a directory in which no server sweeps erased events. The other half of {@code erase_within} is for the looks, and for an
+     * erasure that had waited for its sweep before.
+     */
+    long keptMs() {
+        return settings.options(0, 1).eraseWithinMs() / 2;
+    }
+
     /** Looks at the disk of all shards. Removes the directories that earlier servers have left, if they are old or the disk is full. Blocks. */
     void look() {
         disk.look();
@@ -63,8 +71,7 @@ final class ShardDirectories {
         if (!full && clock.monotonicNs() - sweepAtNs < 0) {
             return;
         }
-        // The other half of the time is for these looks, and for an erasure that had waited for its sweep before.
-        long keptNs = settings.options(0, 1).eraseWithinMs() / 2 * 1_000_000;
+        long keptNs = keptMs() * 1_000_000;
         long nowNs = clock.monotonicNs();
         sweepAtNs = nowNs + keptNs / 8;
         Map<Path, Long> old = Map.copyOf(unusedSinceNs);

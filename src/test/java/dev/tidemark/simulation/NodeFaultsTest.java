@@ -76,9 +76,7 @@ class NodeFaultsTest {
     void anOustedOwnerRemovesItsFilesInTimeForAnEarlierErasure() throws Exception {
         NodeScene.play("erase_within=2m", scene -> {
             Owner old = scene.owner(PLAIN, 0);
-            Path files = Disk.entries(old.configuration
-                            .get(ConfigurationKey.DATA)
-                            .resolve(LocalShards.folder(scene.site().shardOf(PLAIN.stream, 0))))
+            Path files = Disk.entries(folder(old, scene.site().shardOf(PLAIN.stream, 0)))
                     .get(0);
             scene.site().add();
             old.machine.cutsFromTable++;
@@ -90,6 +88,48 @@ class NodeFaultsTest {
             scene.world().time.run(75_000);
             assertFalse(Files.exists(files));
         });
+    }
+
+    @Test
+    void theFilesOfAHandOverThatIsCalledOffLeaveInTimeForAnErasure() throws Exception {
+        ShardScene.play(Plan.Kind.CLUSTER, "erase_within=40s", s -> {
+            s.archive("s", "one");
+            Owner owner = s.site.owner;
+            Path prepared = folder(s.site.add(), 0).resolve("2");
+            s.run(2_000);
+            Operator operator = new Operator(s.world, s.site, s.model);
+            assertTrue(operator.drain(owner, true));
+            s.runUntil("the other node prepares", () -> Files.exists(prepared));
+            assertTrue(operator.drain(owner, false));
+            s.run(10_000);
+            assertEquals(owner, s.site.owner);
+            assertTrue(Files.exists(prepared));
+            s.run(20_000);
+            assertFalse(Files.exists(prepared));
+        });
+    }
+
+    @Test
+    void theFilesThatAnOustedInterimOwnerHasFetchedLeaveInTimeForAnErasure() throws Exception {
+        ShardScene.play(Plan.Kind.CLUSTER, "erase_within=40s", s -> {
+            s.archive("s", "one");
+            s.run(10_000);
+            s.killAndStartInterim();
+            Owner interim = s.site.owner;
+            interim.machine.cutsFromTable++;
+            s.world.failingRequestsPercent = 0;
+            s.world.time.run(5_000);
+            s.site.add();
+            s.runUntil("the other node has the shard", () -> s.site.owner != interim);
+            interim.machine.cutsFromTable--;
+            assertEquals(2, Disk.entries(folder(interim, 0)).size());
+            s.run(30_000);
+            assertEquals(List.of(), Disk.entries(folder(interim, 0)));
+        });
+    }
+
+    private static Path folder(Owner node, int shard) {
+        return node.configuration.get(ConfigurationKey.DATA).resolve(LocalShards.folder(shard));
     }
 
     @Test
