@@ -188,6 +188,17 @@ public final class TierOwner {
 
     /** The shard's epoch in the claim that {@link #newest} has found; 0 if that isn't the claim of a shard. */
     public long newestShardEpoch() {
+        return shardEpochOf(claims);
+    }
+
+    /** True if the shard's server of a later epoch has claimed the tier. Needs no claim of ours, and changes nothing. */
+    public boolean hasLaterEpoch() throws IOException {
+        List<ObjectStore.Stored> listing = store.list(OWNERS);
+        return FormatMark.formatOf(listing) > StoredFormat.newest()
+                || shardEpochOf(FormatMark.checked(listing)) > shardEpoch;
+    }
+
+    private static long shardEpochOf(List<ObjectStore.Stored> claims) {
         Matcher claim = APPOINTED.matcher(last(claims));
         return claim.matches() ? Long.parseLong(claim.group(1)) : 0;
     }

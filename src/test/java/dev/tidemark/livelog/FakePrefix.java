@@ -4,6 +4,7 @@ import dev.tidemark.event.id.Position;
 import dev.tidemark.event.id.StreamId;
 import dev.tidemark.event.id.StreamName;
 import dev.tidemark.event.id.StripeId;
+import dev.tidemark.livelog.redis.PrefixOwner;
 import dev.tidemark.livelog.redis.RedisFacts;
 import dev.tidemark.livelog.redis.Replicas;
 import dev.tidemark.livelog.redis.SimulatedClaim;
@@ -47,9 +48,13 @@ public final class FakePrefix implements LiveLog {
 
     /** @param epoch 0 for a single server */
     public FakePrefix(FakeLiveLog redis, Reported reported, long epoch, Replicas replicas) {
+        this(redis, reported, new PrefixOwner("shard", "here", epoch), replicas);
+    }
+
+    public FakePrefix(FakeLiveLog redis, Reported reported, PrefixOwner owner, Replicas replicas) {
         this.redis = redis;
         this.reported = reported;
-        claim = epoch == 0 ? null : new SimulatedClaim("here", epoch, new OwnerKey());
+        claim = owner.epoch() == 0 ? null : new SimulatedClaim(owner, new OwnerKey());
         this.replicas = replicas;
     }
 
@@ -98,11 +103,15 @@ public final class FakePrefix implements LiveLog {
         if (closed) {
             return Future.failedFuture(new LiveLogException(LiveLogException.Kind.NOT_SENT, "the live log is closed"));
         }
-        return claim == null || (!claim.isFenced() && written.equals(redis.texts.get(CLAIM))) || claim.check()
-                ? command.get()
-                : connectAhead()
-                        .compose(connected -> Future.failedFuture(
-                                new LiveLogException(LiveLogException.Kind.NOT_NOW, "the shard was taken")));
+        if (claim == null || (!claim.isFenced() && written.equals(redis.texts.get(CLAIM)))) {
+            return command.get();
+        }
+        return claim.check()
+                .transform(ours -> ours.succeeded()
+                        ? command.get()
+                        : connectAhead()
+                                .compose(connected -> Future.failedFuture(
+                                        new LiveLogException(LiveLogException.Kind.NOT_NOW, "the shard was taken"))));
     }
 
     private <T> Future<T> ask(String text, Supplier<T> command) {

@@ -5,12 +5,15 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertSame;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import dev.tidemark.event.id.Position;
+import dev.tidemark.ingest.ProducerHeaders;
 import dev.tidemark.read.TailAnswer;
 import dev.tidemark.read.View;
 import dev.tidemark.shard.Shard;
 import dev.tidemark.stream.LiveStream;
 import io.vertx.core.Future;
 import java.io.IOException;
+import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -102,27 +105,71 @@ class TakeOverOrdersTest {
         });
     }
 
-    @Test
-    void aPausedOwnerThatWakesOnAnEmptyRedisLearnsOfItsSuccessorFromTheTier() throws Exception {
+    /** Pauses the owner until a new node has the shard. */
+    private static Owner oustByPause(ShardScene s) throws IOException {
+        s.site.owner.machine.pause();
+        Owner successor = s.site.add();
+        s.runUntil("the new node has the shard", () -> s.site.owner == successor && s.site.isServed());
+        return successor;
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {true, false})
+    void aPausedOwnerLearnsFromTheTierOfASuccessorThatRedisHasForgotten(boolean isEmptied) throws Exception {
         ShardScene.play(Plan.Kind.CLUSTER, ShardScene.FOLDERS, s -> {
             History stream = s.create(StreamKind.QUIET);
             s.run(10_000);
             Owner old = s.site.owner;
             Shard ousted = s.site.shard(0);
-            old.machine.pause();
-            Owner successor = s.site.add();
-            s.world.time.run(5_000);
-            s.site.owner = successor;
+            Runnable forget = isEmptied ? s::emptyRedis : s.world.saveRedis();
+            Owner successor = oustByPause(s);
             s.append(stream);
             s.await(s.writers.fold(stream));
             s.site.kill(successor, false);
-            s.emptyRedis();
+            forget.run();
+            stream.mayHaveGap = true;
             old.machine.wake();
             s.world.time.run(10_000);
             assertTrue(ousted.isFenced());
             s.site.owner = old;
             s.run(5_000);
             s.checkWhole(stream);
+        });
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {ShardScene.FOLDERS, "archive.young_bytes=auto", "fold_max_lag=1s tier.max_lag=6s"})
+    void aPausedOwnerThatWakesOnAnEmptyRedisAppendsNothingThatHidesItsSuccessorsLoss(String settings) throws Exception {
+        ShardScene.play(Plan.Kind.CLUSTER, settings, s -> {
+            s.archive("s", "one");
+            s.run(10_000);
+            Owner old = s.site.owner;
+            Owner successor = oustByPause(s);
+            Position lost = s.append("s", "two");
+            s.site.kill(successor, false);
+            s.emptyRedis();
+            Future<?> waiting = old.send(s.appending("s", "application/json", "3", ProducerHeaders.NONE));
+            old.machine.wake();
+            s.run(15_000);
+            s.append("s", "four");
+            ScriptedClient.Read read = s.read("s");
+            assertTrue(
+                    read.gaps().stream().anyMatch(gap -> lost.isAfter(gap.from()) && !lost.isAfter(gap.to())),
+                    read::toString);
+            assertEquals(List.of("one", "four"), read.events());
+            assertFalse(waiting.succeeded());
+        });
+    }
+
+    @Test
+    void anOwnerGoesOnWithAnEmptyRedisWhileTheTierIsUnreachable() throws Exception {
+        ShardScene.play(Plan.Kind.CLUSTER, ShardScene.FOLDERS, s -> {
+            s.append("s", "one");
+            s.world.failingRequestsPercent = 100;
+            s.emptyRedis();
+            s.world.time.run(5_000);
+            s.append("s", "two");
+            s.assertWhole("s", List.of("one", "two"));
         });
     }
 

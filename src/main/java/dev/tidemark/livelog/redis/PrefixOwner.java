@@ -14,6 +14,7 @@ import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.IntFunction;
+import java.util.function.Supplier;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
@@ -58,6 +59,8 @@ public final class PrefixOwner {
     /** The number of our claims; 0 if any will do. */
     private final long epoch;
 
+    private final Supplier<Future<Boolean>> hasSuccessor;
+
     private final String token = HexFormat.of().toHexDigits(new SecureRandom().nextLong());
     /** Our last claim; 0 before the first. */
     private final AtomicLong claim = new AtomicLong();
@@ -88,12 +91,18 @@ public final class PrefixOwner {
      * @throws IllegalArgumentException if the id is empty or has blanks
      */
     public PrefixOwner(String id, String where, long epoch) {
+        this(id, where, epoch, () -> Future.succeededFuture(false));
+    }
+
+    /** @param hasSuccessor asks a witness outside Redis for a later owner, if Redis has lost the claims; completes on the caller's context */
+    public PrefixOwner(String id, String where, long epoch, Supplier<Future<Boolean>> hasSuccessor) {
         if (id.isEmpty() || id.chars().anyMatch(Character::isWhitespace)) {
             throw new IllegalArgumentException("the id of a data directory has no blanks: '" + id + "'");
         }
         this.id = id;
         this.where = where;
         this.epoch = epoch;
+        this.hasSuccessor = hasSuccessor;
     }
 
     /** The commands of one connection that decide who has the prefix. A missing key is an empty text. */
@@ -228,6 +237,9 @@ public final class PrefixOwner {
         if (ours) {
             return settle(found, redis);
         }
+        if (isChosen()) {
+            return claimAgain(redis).compose(now -> judge(now, redis, 0));
+        }
         if (found.exists() && !found.id.equals(id)) {
             return refused(
                     redis,
@@ -259,6 +271,22 @@ public final class PrefixOwner {
                                 "is in use by a server on a copy of this data directory: that one is " + now.where
                                         + ", ours is " + where
                                         + "; give one of them another redis.prefix"));
+    }
+
+    /**
+     * Writes a chosen owner's lost claim again; gives the key's value. A successor's claim may be lost with ours. Our next events would then
+     * take the ordinals of that owner's, and hide their loss.
+     */
+    private Future<String> claimAgain(Commands redis) {
+        return hasSuccessor.get().compose(has -> {
+            if (has) {
+                othersClaim = epoch + 1;
+                taken = "another node";
+            }
+            return redis.get()
+                    .compose(now ->
+                            now.isEmpty() && !isFenced() ? claim(Owner.of(now), redis) : Future.succeededFuture(now));
+        });
     }
 
     private void giveUpTo(Owner other) {

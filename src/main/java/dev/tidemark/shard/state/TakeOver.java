@@ -187,7 +187,9 @@ public final class TakeOver {
 
     /** All owners of a shard go by one name, because its streams don't belong to their directories. */
     private LiveLog liveLog(DataDirectory data) {
-        return LiveLogParts.external(machine, options.redis(), new PrefixOwner("shard", data.place(), epoch));
+        SuccessorCheck check = new SuccessorCheck(vertx, () -> owner(data).hasLaterEpoch());
+        return LiveLogParts.external(
+                machine, options.redis(), new PrefixOwner("shard", data.place(), epoch, check::run));
     }
 
     private Archive archive(DataDirectory data) {

@@ -20,8 +20,8 @@ public final class SimulatedClaim implements PrefixOwner.Commands {
     private final PrefixOwner owner;
     private final Redis redis;
 
-    public SimulatedClaim(String place, long epoch, Redis redis) {
-        owner = new PrefixOwner("shard", place, epoch);
+    public SimulatedClaim(PrefixOwner owner, Redis redis) {
+        this.owner = owner;
         this.redis = redis;
     }
 
@@ -30,9 +30,9 @@ public final class SimulatedClaim implements PrefixOwner.Commands {
         return owner.claimUntilOurs(this).succeeded();
     }
 
-    /** True if a later connection may be used. */
-    public boolean check() {
-        return owner.judge(redis.owner(), this, 0).succeeded();
+    /** Succeeds if a later connection may be used. */
+    public Future<Void> check() {
+        return owner.judge(redis.owner(), this, 0);
     }
 
     public boolean isFenced() {
