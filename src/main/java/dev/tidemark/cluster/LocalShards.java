@@ -113,6 +113,8 @@ public final class LocalShards implements ShardHost {
         private boolean started;
         /** Number of preparations that were asked for. Only the timer of the last one counts. */
         private int preparations;
+        /** Time at which the files were last brought up to date with the tier. */
+        private volatile long copiedNs = clock.monotonicNs();
 
         /** True if the last flush reached the tier. */
         private volatile boolean flushed;
@@ -210,13 +212,18 @@ public final class LocalShards implements ShardHost {
         Deployed shard = of(number, epoch);
         shard.prepared = shard.prepared.transform(ended -> shard.server.prepare());
         int preparation = ++shard.preparations;
-        return shard.prepared.andThen(
-                ended -> vertx.setTimer(preparedMs(), timer -> expire(number, epoch, preparation)));
+        return shard.prepared.andThen(ended -> {
+            if (ended.succeeded()) {
+                shard.copiedNs = clock.monotonicNs();
+            }
+            long ageMs = (clock.monotonicNs() - shard.copiedNs) / 1_000_000;
+            vertx.setTimer(preparedMs(ageMs), timer -> expire(number, epoch, preparation));
+        });
     }
 
     /** Time after which a preparation is thrown away. Its shard has gone to another node then, or stays where it was. */
-    private long preparedMs() {
-        return Math.min(PREPARED_MS_MAX, directories.keptMs());
+    private long preparedMs(long ageMs) {
+        return Math.max(1, Math.min(PREPARED_MS_MAX, directories.keptMs() - ageMs));
     }
 
     private void expire(int number, long epoch, int preparation) {
@@ -420,7 +427,7 @@ public final class LocalShards implements ShardHost {
         if (successor != null && shard.isReplaced) {
             // The successor removes the directories of all others.
             successor.prepared = successor.prepared.eventually(() -> stopped);
-            stopped.onComplete(ended -> vertx.setTimer(preparedMs(), timer -> dropSuccessor(number, successor)));
+            stopped.onComplete(ended -> vertx.setTimer(preparedMs(0), timer -> dropSuccessor(number, successor)));
         } else {
             dropSuccessor(number, successor);
         }

@@ -49,7 +49,7 @@ public final class TierOwner {
     private final long shardEpoch;
 
     /** Name of our object; empty before {@link #begin}. */
-    private String name = "";
+    private volatile String name = "";
 
     /** The listing that the archives were restored from, until uploads begin. */
     private @Nullable TierListing restored;
@@ -191,11 +191,17 @@ public final class TierOwner {
         return shardEpochOf(claims);
     }
 
-    /** True if the shard's server of a later epoch has claimed the tier. Needs no claim of ours, and changes nothing. */
-    public boolean hasLaterEpoch() throws IOException {
+    /**
+     * True if a later server has claimed the tier. The shard's epochs decide only until we have a claim, because they can begin anew after a
+     * loss of Redis. Changes nothing; any thread.
+     */
+    public boolean hasSuccessor() throws IOException {
         List<ObjectStore.Stored> listing = store.list(OWNERS);
-        return FormatMark.formatOf(listing) > StoredFormat.newest()
-                || shardEpochOf(FormatMark.checked(listing)) > shardEpoch;
+        if (FormatMark.formatOf(listing) > StoredFormat.newest()) {
+            return true;
+        }
+        List<ObjectStore.Stored> all = FormatMark.checked(listing);
+        return name.isEmpty() ? shardEpochOf(all) > shardEpoch : last(all).compareTo(name) > 0;
     }
 
     private static long shardEpochOf(List<ObjectStore.Stored> claims) {

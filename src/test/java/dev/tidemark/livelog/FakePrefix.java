@@ -147,6 +147,9 @@ public final class FakePrefix implements LiveLog {
     @Override
     public Future<Void> close() {
         closed = true;
+        if (claim != null) {
+            claim.close();
+        }
         return Future.succeededFuture();
     }
 

@@ -16,9 +16,14 @@ import dev.tidemark.livelog.redis.RedisSettings;
 import dev.tidemark.runtime.Clock;
 import dev.tidemark.support.Waiting;
 import dev.tidemark.support.build.TestJvms;
+import io.vertx.core.Future;
+import io.vertx.core.Vertx;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /** Which Redis is taken, and by whom. */
 final class RedisOwnershipIT {
@@ -116,6 +121,35 @@ final class RedisOwnershipIT {
             assertFalse(chosen.log().isTaken());
             redis.close();
             Waiting.await("the next owner may be at work").until(chosen.log()::isTaken);
+        }
+    }
+
+    @ParameterizedTest
+    @CsvSource({"false,false", "true,false", "false,true"})
+    void aLostClaimIsWrittenAgainOnlyByAnOpenOwnerWithoutASuccessor(boolean hasSuccessor, boolean closes) {
+        CompletableFuture<Boolean> witness = new CompletableFuture<>();
+        PrefixOwner owner =
+                new PrefixOwner("shard", "/data", 1, () -> Future.fromCompletionStage(witness, Vertx.currentContext()));
+        try (RedisProcess redis = RedisProcess.start();
+                RealLiveLog chosen = new RealLiveLog(RealLiveLog.patient(redis.address()), owner)) {
+            await(chosen.log().open(true));
+            await(chosen.log().registered());
+            redis.ask("FLUSHALL");
+            Waiting.await("the beat asks the witness").until(() -> witness.getNumberOfDependents() > 0);
+            if (closes) {
+                await(chosen.log().close());
+            }
+            witness.complete(hasSuccessor);
+            if (hasSuccessor || closes) {
+                assertThrows(LiveLogException.class, () -> connect(chosen, redis, owner));
+                assertOwner("", redis);
+                Waiting.await("the open connections end")
+                        .until(() -> await(chosen.log().registered().map(false).otherwise(true)));
+            } else {
+                connect(chosen, redis, owner);
+                assertOwner("shard [0-9a-f]{16}/1/\\d+ /data", redis);
+            }
+            assertEquals(hasSuccessor, chosen.log().isFenced());
         }
     }
 

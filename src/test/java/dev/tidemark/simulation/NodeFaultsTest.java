@@ -7,6 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNotNull;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import com.google.errorprone.annotations.CanIgnoreReturnValue;
 import dev.tidemark.archive.data.Disk;
 import dev.tidemark.backend.Backend;
 import dev.tidemark.cluster.LocalShards;
@@ -21,6 +22,7 @@ import dev.tidemark.read.View;
 import dev.tidemark.server.config.ConfigurationKey;
 import dev.tidemark.tier.FormatMark;
 import io.vertx.core.Future;
+import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
@@ -94,19 +96,52 @@ class NodeFaultsTest {
     void theFilesOfAHandOverThatIsCalledOffLeaveInTimeForAnErasure() throws Exception {
         ShardScene.play(Plan.Kind.CLUSTER, "erase_within=40s", s -> {
             s.archive("s", "one");
-            Owner owner = s.site.owner;
-            Path prepared = folder(s.site.add(), 0).resolve("2");
-            s.run(2_000);
-            Operator operator = new Operator(s.world, s.site, s.model);
-            assertTrue(operator.drain(owner, true));
-            s.runUntil("the other node prepares", () -> Files.exists(prepared));
-            assertTrue(operator.drain(owner, false));
-            s.run(10_000);
-            assertEquals(owner, s.site.owner);
+            Path prepared = callOffHandOver(s);
+            s.run(9_000);
             assertTrue(Files.exists(prepared));
             s.run(20_000);
             assertFalse(Files.exists(prepared));
         });
+    }
+
+    @Test
+    void aPreparationThatKeepsFailingKeepsNoOldFiles() throws Exception {
+        ShardScene.play(Plan.Kind.CLUSTER, "erase_within=40s " + ShardScene.FOLDERS, s -> {
+            s.archive("s", "<<deleted>>");
+            Owner owner = s.site.owner;
+            callOffHandOver(s);
+            // Only the other node loses the tier.
+            owner.machine.isJoining = true;
+            s.world.failingRequestsPercent = 100;
+            assertTrue(new Operator(s.world, s.site, s.model).drain(owner, true));
+            s.delete("s");
+            s.run(10_000);
+            assertTrue(Remains.in(s.world, s.site).containsKey("<<deleted>>"));
+            s.run(20_000);
+            assertEquals(Map.of(), Remains.in(s.world, s.site));
+            s.world.failingRequestsPercent = 0;
+            s.runUntil("the shard moves", () -> s.site.owner != owner);
+        });
+    }
+
+    /** Gives the directory that a new node has prepared in vain. */
+    @CanIgnoreReturnValue
+    private static Path callOffHandOver(ShardScene s) throws IOException {
+        Owner owner = s.site.owner;
+        Owner target = s.site.add();
+        Path prepared = folder(target, 0).resolve("2");
+        s.run(2_000);
+        Operator operator = new Operator(s.world, s.site, s.model);
+        assertTrue(operator.drain(owner, true));
+        s.runUntil("the other node prepares", () -> Files.exists(prepared));
+        // The owner mustn't hear of the preparation before the drain has ended.
+        target.machine.pause();
+        s.site.via = owner;
+        assertTrue(operator.drain(owner, false));
+        target.machine.wake();
+        s.run(1_000);
+        assertEquals(owner, s.site.owner);
+        return prepared;
     }
 
     @Test

@@ -138,12 +138,22 @@ class TakeOverOrdersTest {
     }
 
     @ParameterizedTest
-    @ValueSource(strings = {ShardScene.FOLDERS, "archive.young_bytes=auto", "fold_max_lag=1s tier.max_lag=6s"})
-    void aPausedOwnerThatWakesOnAnEmptyRedisAppendsNothingThatHidesItsSuccessorsLoss(String settings) throws Exception {
+    @CsvSource({
+        ShardScene.FOLDERS + ",false",
+        ShardScene.FOLDERS + ",true",
+        "archive.young_bytes=auto,false",
+        "fold_max_lag=1s tier.max_lag=6s,false"
+    })
+    void aPausedOwnerThatWakesOnAnEmptyRedisAppendsNothingThatHidesItsSuccessorsLoss(
+            String settings, boolean epochsRestart) throws Exception {
         ShardScene.play(Plan.Kind.CLUSTER, settings, s -> {
+            s.killAndStart();
             s.archive("s", "one");
             s.run(10_000);
             Owner old = s.site.owner;
+            if (epochsRestart) {
+                s.emptyRedis();
+            }
             Owner successor = oustByPause(s);
             Position lost = s.append("s", "two");
             s.site.kill(successor, false);

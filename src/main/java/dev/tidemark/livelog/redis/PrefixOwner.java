@@ -81,6 +81,8 @@ public final class PrefixOwner {
     /** True if the prefix was ours, but belonged to another process at the last look. */
     private volatile boolean elsewhere;
 
+    private volatile boolean closed;
+
     /**
      * An owner with an epoch was chosen: whoever has the prefix under a lower epoch loses it, and nobody under a higher one is disturbed. A
      * chosen owner never takes the prefix back from another process, even if a failover undid its claim: the other one may have trimmed since.
@@ -282,6 +284,11 @@ public final class PrefixOwner {
             if (has) {
                 othersClaim = epoch + 1;
                 taken = "another node";
+                links.forEach(open -> end(open, "the prefix was taken"));
+                return Future.succeededFuture("");
+            }
+            if (closed) {
+                return Future.failedFuture(new LiveLogException(Kind.NOT_SENT, "the live log is closed"));
             }
             return redis.get()
                     .compose(now ->
@@ -348,6 +355,11 @@ public final class PrefixOwner {
             links.forEach(open -> end(open, "the prefix was taken"));
             return Future.succeededFuture();
         });
+    }
+
+    /** Keeps a chosen owner that has left from claiming the prefix again, when its witness responds. */
+    void close() {
+        closed = true;
     }
 
     /** Tells that nothing is written any more, so that the next process needn't watch our beat. */

@@ -488,6 +488,7 @@ public final class RedisLiveLog implements LiveLog {
 
     @Override
     public Future<Void> close() {
+        owner.close();
         if (beat < 0 || connections.isClosed()) {
             return connections.close();
         }

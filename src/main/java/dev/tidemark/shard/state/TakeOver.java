@@ -187,9 +187,14 @@ public final class TakeOver {
 
     /** All owners of a shard go by one name, because its streams don't belong to their directories. */
     private LiveLog liveLog(DataDirectory data) {
-        SuccessorCheck check = new SuccessorCheck(vertx, () -> owner(data).hasLaterEpoch());
+        SuccessorCheck check = new SuccessorCheck(vertx, () -> hasSuccessor(data));
         return LiveLogParts.external(
                 machine, options.redis(), new PrefixOwner("shard", data.place(), epoch, check::run));
+    }
+
+    private boolean hasSuccessor(DataDirectory data) throws IOException {
+        Future<TierOwner> ours = Objects.requireNonNull(claimed).owner;
+        return (ours.succeeded() ? ours.result() : owner(data)).hasSuccessor();
     }
 
     private Archive archive(DataDirectory data) {

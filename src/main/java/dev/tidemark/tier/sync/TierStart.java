@@ -51,7 +51,12 @@ public final class TierStart {
 
     /** Runs a step that waits for the tier. */
     public static <T> Future<T> onWorker(Vertx vertx, Callable<T> step) {
-        WorkerExecutor pool = pool(vertx, "tidemark-tier-start", WORKERS);
+        return onWorker(vertx, "tidemark-tier-start", step);
+    }
+
+    /** The same on other threads, for a step that mustn't wait for restores. */
+    public static <T> Future<T> onWorker(Vertx vertx, String poolName, Callable<T> step) {
+        WorkerExecutor pool = pool(vertx, poolName, WORKERS);
         // Vert.x interrupts the threads of a pool that nobody refers to.
         return pool.executeBlocking(step, false).eventually(pool::close);
     }

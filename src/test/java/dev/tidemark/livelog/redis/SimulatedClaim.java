@@ -35,6 +35,10 @@ public final class SimulatedClaim implements PrefixOwner.Commands {
         return owner.judge(redis.owner(), this, 0);
     }
 
+    public void close() {
+        owner.close();
+    }
+
     public boolean isFenced() {
         return owner.isFenced();
     }
