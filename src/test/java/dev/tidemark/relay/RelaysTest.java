@@ -169,6 +169,20 @@ class RelaysTest {
     }
 
     @Test
+    void aLongHistoryOutlastsManyFailuresThatAreNotInARow() {
+        world.append(10_000);
+        Followed behind = follow("earliest");
+        behind.recorder.writable = false;
+        pass(5);
+        node.faultsEvery = 4;
+        behind.recorder.writable = true;
+        behind.subscription.drained();
+        pass(20_000);
+        assertEquals(List.of("hello", "events", "caughtUp"), behind.recorder.said);
+        assertEquals(ids(0), behind.recorder.given);
+    }
+
+    @Test
     void nothingSpinsWhileTheLiveLogIsAway() {
         world.append(5).foldAll().append(5).retire().redisAway(true);
         Followed one = follow("earliest");

@@ -15,6 +15,7 @@ import dev.tidemark.read.Reads;
 import dev.tidemark.read.View;
 import dev.tidemark.read.World;
 import io.vertx.core.Future;
+import io.vertx.core.Promise;
 import java.lang.reflect.Proxy;
 import java.util.ArrayList;
 import java.util.List;
@@ -143,6 +144,17 @@ class RemoteReadsTest {
         Outcome read = read(remote().scan(name(), all), 5, () -> world.prune(world.archived.size() == 20 ? 10 : 0));
         assertEquals(15, read.events().size());
         assertEquals(5, read.missing());
+    }
+
+    @Test
+    void aWaitSeesAnEventThatComesDuringItsRead() {
+        Promise<Void> arrival = Promise.promise();
+        Future<Integer> waiting = StreamWait.until(
+                world, world, 3_000, () -> arrival.future().map(world.all.size()), events -> events > 0);
+        world.append(1).drain();
+        arrival.complete();
+        world.drain();
+        assertEquals(1, waiting.result());
     }
 
     @Test

@@ -111,6 +111,26 @@ class SpreadFaultsTest {
     }
 
     @Test
+    void aFallingReadKeepsItsLimitWhileAMemberMoves() throws Exception {
+        NodeScene.play(scene -> {
+            History stream = scene.create(SPREAD);
+            scene.connectTo(SPREAD, 0);
+            ReadRequest newest = new ReadRequest(null, null, null, null, 4, true, View.SEALED, false);
+            Reads.Scan scan = scene.await(
+                    scene.site().send("a read", backend -> backend.reads().scan(SPREAD.stream, newest)));
+            List<Position> ids = List.copyOf(stream.events.descendingKeySet());
+            for (int given = 0; given < 4; given++) {
+                if (given == 1) {
+                    scene.kill(scene.owner(SPREAD, 1));
+                }
+                ReadPage page = scene.await(scene.site().send("a page", backend -> scan.next(1, 1 << 16)));
+                assertEquals(ids.get(given), page.events().get(0).first());
+                assertEquals(given == 3, page.end());
+            }
+        });
+    }
+
+    @Test
     void aCursorRemembersProvisionalEventsOfEachMember() throws Exception {
         NodeScene.play(scene -> {
             History stream = scene.create(SPREAD);
@@ -316,6 +336,33 @@ class SpreadFaultsTest {
             assertTrue(kept.size() < stream.events.size());
             assertEquals(stream.events.tailMap(kept.first()).keySet(), kept);
             assertEquals(kept.size(), (long) scene.await(
+                    scene.site().send("the length", backend -> backend.reads().length(SPREAD.stream))));
+        });
+    }
+
+    @Test
+    void theLengthLeavesOutSeveralPagesBelowWhatAnotherMemberHasPruned() throws Exception {
+        NodeScene.play(scene -> {
+            History stream = scene.create(SPREAD);
+            // These stay on disk, because they lie in their member's newest file.
+            scene.await(scene.writers().appendTo(stream, 1, 9_000));
+            scene.site().run(1_000);
+            scene.append(stream, 0);
+            scene.await(scene.writers().fold(stream));
+            scene.site().killAll();
+            scene.world().time.run(86_400_000);
+            scene.site().start();
+            scene.settle();
+            scene.append(stream, 0);
+            scene.await(scene.writers().fold(stream));
+            scene.await(scene.site()
+                    .send(
+                            SPREAD.stream,
+                            "a limit",
+                            backend -> backend.ingest().put(SPREAD.stream, Map.of("archive_max_bytes", "1KiB"))));
+            scene.site().run(90_000);
+            assertEquals(1, scene.shards().read("spread").byId().size());
+            assertEquals(1, (long) scene.await(
                     scene.site().send("the length", backend -> backend.reads().length(SPREAD.stream))));
         });
     }
