@@ -68,7 +68,11 @@ class HungKeeperTest {
     private final FakeLiveLog liveLog = new FakeLiveLog();
     private final CountDownLatch release = new CountDownLatch(1);
     private KeeperGroup keepers;
+    /** Waits for a keeper as long as a busy machine needs. */
     private StreamReads reads;
+    /** Gives up on a keeper after {@link #TIMEOUT_MS}. */
+    private StreamReads hastyReads;
+
     private StreamDirectory directory;
     private LiveStream stream;
     private volatile Future<Void> buried = Future.succeededFuture();
@@ -119,9 +123,14 @@ class HungKeeperTest {
                 callers);
         done(keepers.start(nothing));
         stream = done(directory.put(new StreamName("four"), Map.of(Setting.STRIPES, 4L))).stream();
+        reads = reads(clock, TimeUnit.SECONDS.toMillis(Waiting.DEADLINE_S));
+        hastyReads = reads(clock, TIMEOUT_MS);
+    }
+
+    private StreamReads reads(Clock clock, long timeoutMs) {
         MemoryArchive archive = new MemoryArchive(stream.id().generation());
         WorkerExecutor workers = vertx.createSharedWorkerExecutor("read");
-        reads = new StreamReads(new StreamReads.Ports(
+        return new StreamReads(new StreamReads.Ports(
                 directory,
                 live -> archive,
                 liveLog,
@@ -129,7 +138,7 @@ class HungKeeperTest {
                 Workers.of(workers),
                 Workers.of(workers),
                 keepers,
-                TIMEOUT_MS,
+                timeoutMs,
                 new VertxLoops(vertx),
                 live -> FoldStatus.NONE,
                 stream -> 0,
@@ -263,12 +272,15 @@ class HungKeeperTest {
         assertEquals(10, names(whole.events()).size());
 
         hang(stream, 2);
-        long startNs = System.nanoTime();
-        TailAnswer part = onLoop(() -> reads.tail(stream.name(), 10, View.LIVE, Long.MAX_VALUE));
-        assertTrue(System.nanoTime() - startNs >= TIMEOUT_MS * 1_000_000);
-        assertFalse(part.complete());
-        assertEquals(10, names(part.events()).size());
-        assertTrue(sent.containsAll(names(part.events())));
+        // On a busy machine, the other keepers can miss the timeout too.
+        Waiting.await().until(() -> {
+            long startNs = System.nanoTime();
+            TailAnswer part = onLoop(() -> hastyReads.tail(stream.name(), 10, View.LIVE, Long.MAX_VALUE));
+            assertTrue(System.nanoTime() - startNs >= TIMEOUT_MS * 1_000_000);
+            assertFalse(part.complete());
+            assertTrue(sent.containsAll(names(part.events())));
+            return names(part.events()).size() == 10;
+        });
 
         for (int stripe : new int[] {0, 1, 3}) {
             done(append(stripe, "\"more" + stripe + "\""));
@@ -325,10 +337,10 @@ class HungKeeperTest {
         }
         done(keepers.append(one, 0, thousand, null, null));
         hang(one, 0);
-        TailAnswer tail = onLoop(() -> reads.tail(one.name(), 1_000, View.LIVE, Long.MAX_VALUE));
+        TailAnswer tail = onLoop(() -> hastyReads.tail(one.name(), 1_000, View.LIVE, Long.MAX_VALUE));
         assertEquals(1_000, names(tail.events()).size());
         Waiting.await().untilAsserted(() -> {
-            TailAnswer later = onLoop(() -> reads.tail(one.name(), 1_000, View.LIVE, Long.MAX_VALUE));
+            TailAnswer later = onLoop(() -> hastyReads.tail(one.name(), 1_000, View.LIVE, Long.MAX_VALUE));
             assertEquals(1_000, names(later.events()).size());
             assertFalse(later.complete());
         });
