@@ -10,6 +10,7 @@ import dev.tidemark.support.Command;
 import dev.tidemark.support.InstalledRedis;
 import dev.tidemark.support.PayloadSearch;
 import dev.tidemark.support.ServerProcess;
+import dev.tidemark.support.Speed;
 import dev.tidemark.support.Waiting;
 import dev.tidemark.support.build.Smoke;
 import dev.tidemark.support.client.Api;
@@ -306,10 +307,21 @@ class YoungStreamsIT {
         }
     }
 
-    /** {@code -Dtidemark.keys=20000} writes so many keys, a thousand a second. */
+    private static void awaitAdopted(Api api, String stream, int events) {
+        Waiting.await(stream)
+                .pollDelay(Duration.ZERO)
+                .until(() -> api.get(Api.stream(stream)).status() == 200
+                        && api.seam(stream).getLong("appended") == events);
+    }
+
+    /**
+     * {@code -Dtidemark.keys=20000} writes so many keys, a thousand a second. The writer waits for a slower server, because a key that expires
+     * unread becomes a gap.
+     */
     @Test
     void aRuleKeepsTheWholeHistoryOfShortLivedKeys() throws IOException, InterruptedException {
         int keys = Integer.getInteger("tidemark.keys", 200);
+        int unreadKeysMax = 1_000;
         Map<String, String> environment =
                 Map.of("TIDEMARK_ARCHIVE_YOUNG_BYTES", "8KiB", "TIDEMARK_ADOPT_RULES", "match=run:*:events");
         String hundred = "for k = ARGV[1], ARGV[1] + 99 do local key = 'run:' .. k .. ':events'"
@@ -321,8 +333,12 @@ class YoungStreamsIT {
                 long beganNs = System.nanoTime();
                 for (int first = 0; first < keys; first += 100) {
                     Waiting.untilNs(beganNs + first * 1_000_000L);
+                    if (first >= unreadKeysMax) {
+                        awaitAdopted(server.api(), "run:" + (first - unreadKeysMax) + ":events", 20);
+                    }
                     assertEquals("1", producer.text("EVAL", hundred, "0", "" + first));
                 }
+                Speed.expectSince("adopting a thousand keys a second", beganNs, keys + 5_000);
                 Waiting.await()
                         .pollInterval(Duration.ofSeconds(1))
                         .until(
