@@ -58,6 +58,12 @@ class ReadSimulationTest {
         runAll(1);
     }
 
+    /** In this seed, retention removes events while a subscriber from the earliest event is paused in its first page. */
+    @Test
+    void whatExpiresAfterTheHelloIsAnnounced() {
+        assertTrue(run(1, 27_010_100_095L, World::source) > 0);
+    }
+
     @Test
     @Tag("R13")
     void redisAwayOrRobbedNeverMakesAHoleThatIsSilent() {

@@ -24,7 +24,6 @@ import dev.tidemark.stream.StreamSnapshot;
 import io.vertx.core.AsyncResult;
 import io.vertx.core.Future;
 import java.util.List;
-import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -67,8 +66,6 @@ public final class StreamSubscription implements Subscription {
 
     private State state = State.RESOLVING;
     private MergeRead merge;
-    /** The first position of a subscriber that has asked for the earliest event; null for others. */
-    private @Nullable Position earliestAt;
 
     private boolean paused;
     private boolean reading;
@@ -162,7 +159,6 @@ public final class StreamSubscription implements Subscription {
         SubscriptionStart start = found.result();
         merge = new MergeRead(source, start.place(), start.fromEarliest(), Position.MAX);
         delivery.movedTo(merge.cursor());
-        earliestAt = start.fromEarliest() ? merge.cursor() : null;
         enter(State.CATCHING_UP);
         subscriber.hello(source.stream().id(), cursor(), seam());
         Gap gap = start.gap();
@@ -203,8 +199,7 @@ public final class StreamSubscription implements Subscription {
             retryOrEnd(ReadProblems.ofSubscription(next.cause()));
         } else if (paused || !isInTime) {
             // A pause may last for ever, so the page is read again afterwards.
-            boolean isAtStart = delivery.through().equals(earliestAt);
-            merge = new MergeRead(source, merge.place(delivery.through()), isAtStart, Position.MAX);
+            merge = new MergeRead(source, merge.place(delivery.through()), false, Position.MAX);
             run();
         } else {
             give(next.result());
