@@ -107,7 +107,7 @@ final class AdoptedStream {
         inherited = !end.isNew() && end.afterKill();
         inDoubt = !end.isNew() && end.inDoubt() && (note == null || note.isCopy());
         // The kill came between a fold and its note.
-        inDoubt |= inherited && note != null && !note.isCopy() && note.owed().isBefore(end.reached());
+        inDoubt |= inherited && note != null && !note.isCopy() && note.isOvertakenBy(end.reached());
         Place opened = unseen ? origin.start() : Place.behind(newest);
         if (note != null && newest == null) {
             opened = Place.behind(null, note.began());

@@ -36,6 +36,9 @@ final class Handover {
     private Position reached;
     private long ordinal;
 
+    /** True if an entry among the new ones was deleted and is no loss, as before the adoption. Redis names it in place of a lower one. */
+    private boolean passesDeleted;
+
     private Handover(Progress before, Place place) {
         this.place = place;
         progress = before;
@@ -79,9 +82,9 @@ final class Handover {
         return !losses.isEmpty() && losses.get(losses.size() - 1).ordinals().last() == ordinal;
     }
 
-    /** The start of the first loss that has events within; null if there is none. */
+    /** The start of the first part in which entries were deleted among events, as a loss or not; null if there is none. */
     @Nullable
-    Position amongEventsAfter() {
+    Position deletedAmongEventsAfter() {
         return losses.stream()
                 .filter(loss -> loss.after().isBefore(reachedBefore)
                         || entries.stream()
@@ -89,7 +92,7 @@ final class Handover {
                                         && entry.id().isBefore(loss.through())))
                 .map(TakeIn.Loss::after)
                 .findFirst()
-                .orElse(null);
+                .orElse(passesDeleted ? reachedBefore : null);
     }
 
     private void take(Verdict verdict, SourceKey key, Predicate<SourceEntry> isTooLarge) {
@@ -113,6 +116,7 @@ final class Handover {
         }
         long next = from.next();
         long gone = verdict.gone();
+        passesDeleted = gone == 0 && key.hasDeletedAbove(first);
         for (int i = 0; i <= fresh.size(); i++) {
             SourceEntry entry = i < fresh.size() ? fresh.get(i) : null;
             if (gone > 0 && (entry == null || !entry.id().isBefore(goneThrough))) {

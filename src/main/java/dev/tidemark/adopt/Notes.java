@@ -47,6 +47,10 @@ final class Notes {
     private @Nullable Position uncountedAfter;
 
     private Position countedAt = Position.ZERO;
+
+    /** True once two polls have brought entries with no fold between them. Then a note may not name the newest entry. */
+    private boolean isBusy;
+
     private boolean begun;
     private boolean writing;
     private boolean flushing;
@@ -60,6 +64,7 @@ final class Notes {
         this.stored = stored == null || stored.isCopy() ? null : stored;
         recordedBegan = stored == null ? -1 : stored.began();
         began = stored == null ? 0 : stored.began();
+        isBusy = stored != null && stored.mayGoOn();
     }
 
     /** Notes that the stream begins behind this ordinal. */
@@ -71,11 +76,13 @@ final class Notes {
     void taken(Handover handover) {
         Progress now = handover.progress;
         // The events within a loss may be archived before it, and then the next process has to find it again.
-        Position open = now.uncountedAfter() == null ? handover.amongEventsAfter() : now.uncountedAfter();
+        Position open = now.uncountedAfter() == null ? handover.deletedAmongEventsAfter() : now.uncountedAfter();
         if (open != null || progress.uncountedAfter() != null) {
             uncountedAfter = uncountedAfter == null ? open : uncountedAfter;
             countedAt = now.uncountedAfter() == null ? now.reached() : Position.MAX;
         }
+        Position noted = stored == null ? progress.owed() : Position.max(progress.owed(), stored.owed());
+        isBusy |= noted.isAfter(archived) && now.owed().isAfter(noted);
         begun = true;
         progress = now;
         lostThrough = handover.endsWithLoss() ? now.reached() : lostThrough;
@@ -99,8 +106,8 @@ final class Notes {
         if (there == null || there.began() != began || !Objects.equals(there.uncountedAfter(), uncountedAfter)) {
             return true;
         }
-        if (there.owed().isBefore(archived)) {
-            // A note below W tells the next process that it can't know of the newest entries.
+        if (there.isOvertakenBy(archived) || (mayGoOn() && !there.mayGoOn())) {
+            // An overtaken note tells the next process that it can't know of the newest entries.
             return true;
         }
         // One entry that isn't archived is proof enough of a loss.
@@ -108,12 +115,16 @@ final class Notes {
         return there.owed().isBefore(enough) && !progress.owed().isBefore(enough);
     }
 
+    private boolean mayGoOn() {
+        return isBusy && progress.owed().isAfter(archived);
+    }
+
     private void write() {
         if (!begun || writing || ended || !isOutdated()) {
             return;
         }
         writing = true;
-        KeyNote note = new KeyNote(began, Position.max(progress.owed(), archived), uncountedAfter);
+        KeyNote note = new KeyNote(began, Position.max(progress.owed(), archived), uncountedAfter, false, mayGoOn());
         takeIn.note(stream, note).onComplete(written -> {
             if (written.succeeded()) {
                 stored = note;

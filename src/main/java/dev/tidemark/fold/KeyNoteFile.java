@@ -19,7 +19,7 @@ import org.slf4j.LoggerFactory;
  * The {@link KeyNote} of an adopted stream, in a file beside {@code stream.json}. All calls block.
  *
  * <pre>
- * {"began":47,"owed":"1718000000123-4","uncounted_after":"1718000000100-0"}
+ * {"began":47,"owed":"1718000000123-4","uncounted_after":"1718000000100-0","may_go_on":true}
  * </pre>
  */
 final class KeyNoteFile {
@@ -46,7 +46,9 @@ final class KeyNoteFile {
         return new KeyNote(
                 json.getLong("began", 0L),
                 Position.ofEntryId(json.getString("owed", "")),
-                uncounted == null ? null : Position.ofEntryId(uncounted));
+                uncounted == null ? null : Position.ofEntryId(uncounted),
+                false,
+                json.getBoolean("may_go_on", false));
     }
 
     static void write(Path folder, KeyNote note) throws IOException {
@@ -60,6 +62,9 @@ final class KeyNoteFile {
         Position uncounted = note.uncountedAfter();
         if (uncounted != null) {
             json.put("uncounted_after", uncounted.entryId());
+        }
+        if (note.mayGoOn()) {
+            json.put("may_go_on", true);
         }
         return json.encode() + "\n";
     }

@@ -301,6 +301,11 @@ public final class SimulatedSource {
         return rewrites;
     }
 
+    /** True if there is a key, with entries or without. */
+    public boolean hasKey() {
+        return key() != null;
+    }
+
     /** True if the key has a consumer group. */
     public boolean isGrouped() {
         ModelKey key = key();

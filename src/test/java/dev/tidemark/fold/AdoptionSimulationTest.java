@@ -1,5 +1,7 @@
 package dev.tidemark.fold;
 
+import static org.junit.jupiter.api.Assertions.assertDoesNotThrow;
+
 import dev.tidemark.archive.ArchivePage;
 import dev.tidemark.archive.ArchiveReader;
 import dev.tidemark.event.id.Position;
@@ -11,6 +13,8 @@ import dev.tidemark.support.build.Slow;
 import io.vertx.core.Future;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /** Adopted streams under seeded faults; any number of seeds with {@code -Dtidemark.seeds=N}, one with {@code -Dtidemark.seed=S}. */
 @Slow
@@ -18,6 +22,16 @@ class AdoptionSimulationTest {
     @Test
     void everyEntryIsReadOnceInOrderOrToldAsLostWhateverFails() {
         Simulation.assertNoSeedFails(150, AdoptionSimulation::new);
+    }
+
+    @ParameterizedTest(name = "{1}")
+    @CsvSource({
+        "27010108880, a rule finds an empty key",
+        "27010115335, a fold ends exactly at the note before a kill",
+        "27010115808, a deletion before the adoption hides a later one"
+    })
+    void aRareHistoryIsWhole(long seed, String history) {
+        assertDoesNotThrow(() -> new AdoptionSimulation(seed).run(Simulation.STEPS), history);
     }
 
     @Test

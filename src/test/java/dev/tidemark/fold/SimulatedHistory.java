@@ -125,7 +125,7 @@ final class SimulatedHistory {
 
     void looked() {
         if (!noted) {
-            absentAtFirst = source.written().isEmpty() && ledger.acked().isEmpty();
+            absentAtFirst = !source.hasKey() && ledger.acked().isEmpty();
             goneBefore.add(source.gone());
             source.written().forEach((name, id) -> {
                 if (!source.has(id)) {
