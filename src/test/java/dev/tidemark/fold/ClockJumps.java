@@ -34,11 +34,23 @@ final class ClockJumps {
     /** The sum of the jumps under way. Ids that keep up with the right time are never ahead. */
     private long wrongByMs;
 
+    /** The latest time from which the clock was set back. A server lets it return there at once. */
+    private long setBackFromMs;
+
     ClockJumps(Random random, KeeperWorld world, Ledger ledger, Consumer<String> trace) {
         this.random = random;
         this.world = world;
         this.ledger = ledger;
         this.trace = trace;
+    }
+
+    /** Sets the clock for good. */
+    void step(long ms) {
+        trace.accept("the clock is set by " + ms + " ms");
+        if (ms < -AHEAD_MS) {
+            setBackFromMs = Math.max(setBackFromMs, world.clock.wallMs());
+        }
+        world.clock.stepMs(ms);
     }
 
     /**
@@ -86,7 +98,8 @@ final class ClockJumps {
     void jump(Runnable meanwhile) {
         long jumpMs = JUMPS_MS.get(random.nextInt(JUMPS_MS.size()));
         Object process = world.stream();
-        long beforeMs = Math.max(newestMs(), world.idsFromMs());
+        long returnsToMs = Math.min(setBackFromMs, world.clock.wallMs() + jumpMs);
+        long beforeMs = Math.max(Math.max(newestMs(), world.idsFromMs()), returnsToMs);
         long startNs = world.clock.monotonicNs();
         trace.accept("the clock jumps by " + jumpMs / 1_000 + " s");
         world.clock.stepMs(jumpMs);

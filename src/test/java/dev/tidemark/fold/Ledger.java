@@ -43,18 +43,19 @@ final class Ledger {
     private boolean gapsExpected;
     private @Nullable AssertionError broken;
 
-    /** Bounds of losses that earlier processes archived, with other events within. */
-    private List<Gap> lossesAmongEvents = List.of();
+    /** Bounds of losses with other events within, which are told as a whole. */
+    private Supplier<List<Gap>> lossesAmongEvents = List::of;
 
-    /** @param archived bounds of losses that the archive has by now, with other events within */
-    void restarted(List<Gap> archived) {
+    /** @param archived gives the bounds of such losses at any time */
+    void archivedAmongEvents(Supplier<List<Gap>> archived) {
         lossesAmongEvents = archived;
     }
 
     /** An adopted stream has lost entries somewhere between these bounds, with events within. */
     void lostAmongEvents(Gap bounds) {
-        lossesAmongEvents =
-                Stream.concat(lossesAmongEvents.stream(), Stream.of(bounds)).toList();
+        List<Gap> all = Stream.concat(lossesAmongEvents.get().stream(), Stream.of(bounds))
+                .toList();
+        lossesAmongEvents = () -> all;
     }
 
     /** Runs what is called by the parts under test, which would take an error for a failure of their own. */
@@ -109,6 +110,11 @@ final class Ledger {
 
     void finalThrough(Position frontier) {
         finalThrough = Position.max(finalThrough, frontier);
+    }
+
+    /** The frontier may go back to this position, through a time without events. */
+    void finalOnlyThrough(Position archived) {
+        finalThrough = Position.min(finalThrough, Position.max(archived, newest()));
     }
 
     /** The newest id that was ever acknowledged, lost ones included. */
@@ -291,8 +297,9 @@ final class Ledger {
         /** Whether archived losses with other events within cover all of it. A page joins gaps that meet. */
         private boolean isAmongLosses(Gap known) {
             Position covered = known.from();
-            for (int i = 0; i < lossesAmongEvents.size(); i++) {
-                for (Gap loss : lossesAmongEvents) {
+            List<Gap> losses = lossesAmongEvents.get();
+            for (int i = 0; i < losses.size(); i++) {
+                for (Gap loss : losses) {
                     covered = loss.from().isAfter(covered) ? covered : Position.max(covered, loss.to());
                 }
             }

@@ -10,6 +10,7 @@ import dev.tidemark.event.Event;
 import dev.tidemark.event.NewEvent;
 import dev.tidemark.event.Seeds;
 import dev.tidemark.event.chunk.Slice;
+import dev.tidemark.event.id.Gap;
 import dev.tidemark.event.id.Position;
 import dev.tidemark.event.id.Problem;
 import dev.tidemark.event.id.StreamId;
@@ -36,6 +37,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Random;
 import java.util.Set;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
 /**
@@ -99,6 +101,10 @@ class PipelineSimulation implements Simulation {
     private Future<Position> folding = Future.succeededFuture(Position.ZERO);
     private Reads reads;
     private Position watermark = Position.ZERO;
+    private Position watermarkAtStart = Position.ZERO;
+    /** Number of losses with events within that earlier processes have archived. */
+    private int archivedAtStart;
+
     private FakeLiveLog.Image image;
     private boolean redisDisturbed;
     private boolean memoryWasShort;
@@ -135,6 +141,7 @@ class PipelineSimulation implements Simulation {
         disk = new SimulatedDisk(random, world, ledger, this::note);
         pruning = new SimulatedPruning(seed, world, ledger, this::note);
         packing = new SimulatedPacking(seed, world, this::note);
+        ledger.archivedAmongEvents(this::toldAsAWhole);
         world.open();
         image = world.liveLog.image();
         olderRedis = new OlderRedis(seed, world);
@@ -506,7 +513,7 @@ class PipelineSimulation implements Simulation {
         if (random.nextInt(3) == 0) {
             clockJumps.jump(this::anything);
         } else if (random.nextBoolean()) {
-            world.clock.stepMs(
+            clockJumps.step(
                     random.nextInt(10) == 0 ? random.nextInt(7_200_000) - 3_600_000 : random.nextInt(200) - 100);
         } else {
             note("paused");
@@ -604,6 +611,10 @@ class PipelineSimulation implements Simulation {
             handOver();
         } else {
             world.stopAndRestart();
+            if (!world.checkedClock().trouble().isEmpty()) {
+                // To this process, the time of the stop looks like that of a clock that was ahead.
+                ledger.finalOnlyThrough(world.archive.watermark());
+            }
         }
         restarted();
     }
@@ -655,8 +666,8 @@ class PipelineSimulation implements Simulation {
         packing.started();
         reads = newReads();
         readers.restarted(world.liveStream(), reads);
-        boolean inOrder = stripes == 1 && windowMs == 0;
-        ledger.restarted(inOrder ? List.of() : world.archive.lossesAmongEvents());
+        archivedAtStart = world.archive.lossesAmongEvents().size();
+        watermarkAtStart = world.archive.watermark();
         calm();
         for (int i = 0; i < 20 && !world.liveStream().snapshot().isOpen(); i++) {
             world.tryOpen();
@@ -665,6 +676,20 @@ class PipelineSimulation implements Simulation {
         assertTrue(world.liveStream().snapshot().isOpen(), "the stream opens again");
         note("tail " + world.liveStream().snapshot().tail());
         check();
+    }
+
+    /**
+     * The archived losses with events within that readers may be told of as a whole: those of earlier processes, those that end in what
+     * these have archived, and refused appends whose record went with a file.
+     */
+    private List<Gap> toldAsAWhole() {
+        List<Gap> losses = stripes == 1 && windowMs == 0 ? List.of() : world.archive.lossesAmongEvents();
+        return IntStream.range(0, losses.size())
+                .filter(i -> i < archivedAtStart
+                        || !losses.get(i).to().isAfter(watermarkAtStart)
+                        || (refused && disk.hasLostOnlyRecords()))
+                .mapToObj(losses::get)
+                .toList();
     }
 
     /** With the process goes its memory: what is in neither Redis nor the archive now is lost. */

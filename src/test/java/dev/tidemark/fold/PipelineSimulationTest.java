@@ -1,5 +1,7 @@
 package dev.tidemark.fold;
 
+import static org.junit.jupiter.api.Assertions.assertDoesNotThrow;
+
 import dev.tidemark.archive.ArchivePage;
 import dev.tidemark.archive.ArchiveReader;
 import dev.tidemark.event.id.Gap;
@@ -25,6 +27,7 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.EnumSource;
 
 /** The whole pipeline under seeded faults; any number of seeds with {@code -Dtidemark.seeds=N}, one with {@code -Dtidemark.seed=S}. */
@@ -45,6 +48,17 @@ class PipelineSimulationTest {
     @Test
     void everyAcknowledgedEventIsReadOnceInOrderWhateverFails() {
         Simulation.assertNoSeedFails(200, PipelineSimulation::new);
+    }
+
+    @ParameterizedTest(name = "{1}")
+    @CsvSource({
+        "27010100756, a clock that was set back jumps ahead",
+        "27010104285, a start finds a loss that ends at W",
+        "27010109166, a clock can't be true at a start and is then set back",
+        "27010114423, the record of a refused append goes with a file"
+    })
+    void aRareHistoryIsWhole(long seed, String history) {
+        assertDoesNotThrow(() -> new PipelineSimulation(seed).run(Simulation.STEPS), history);
     }
 
     @Test

@@ -18,6 +18,7 @@ final class SimulatedDisk {
     private final KeeperWorld world;
     private final Ledger ledger;
     private final Consumer<String> notes;
+    private boolean hasLostOnlyRecords;
 
     SimulatedDisk(Random random, KeeperWorld world, Ledger ledger, Consumer<String> notes) {
         this.random = random;
@@ -44,8 +45,14 @@ final class SimulatedDisk {
         world.archive.lose(1 + random.nextInt(30), id -> trimmedToo || live.contains(id));
         notes.accept("the newest files of the archive are gone" + (world.archive.isWhole() ? ", with nothing" : ""));
         before.removeAll(world.archive.forcedIds());
+        hasLostOnlyRecords |= before.isEmpty() && !world.archive.isWhole();
         before.removeAll(live);
         ledger.mayLack(before);
+    }
+
+    /** True if files went away without any event, so that no search began. */
+    boolean hasLostOnlyRecords() {
+        return hasLostOnlyRecords;
     }
 
     void calm() {
