@@ -115,8 +115,9 @@ final class Notes {
         return there.owed().isBefore(enough) && !progress.owed().isBefore(enough);
     }
 
+    /** A loss at the end is always noted, so the note is exact until an entry follows. */
     private boolean mayGoOn() {
-        return isBusy && progress.owed().isAfter(archived);
+        return isBusy && progress.owed().isAfter(Position.max(archived, lostThrough));
     }
 
     private void write() {
