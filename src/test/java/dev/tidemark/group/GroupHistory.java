@@ -164,7 +164,7 @@ final class GroupHistory {
                                     && lease.answeredTick < sentTick
                                     && nowMs() - lease.sentMs < settings.ackWaitMs()
                                     && !world.isGone(event(other))
-                                    && !(settings.ordered() && hasOlderLease(other)),
+                                    && !(settings.ordered() && hadOlderLease(other, sentTick)),
                             () -> id + " is given while " + lease + " holds " + other);
                 });
                 assertTrue(outOfOrder || id.isAfter(start), () -> id + " lies before the group's start");
@@ -178,13 +178,18 @@ final class GroupHistory {
     }
 
     /** In an ordered group, an event is due with any other one. Only the oldest of all that aren't done is sure to keep its time. */
-    private boolean hasOlderLease(Position id) {
+    private boolean hadOlderLease(Position id, long tick) {
         return world.all.stream()
                 .anyMatch(event -> !event.id().equals(id)
                         && event.id().isAfter(start)
                         && event.id().isBefore(id)
                         && matches(event)
-                        && !acknowledged.containsKey(event.id()));
+                        && !wasAcknowledged(event.id(), tick));
+    }
+
+    private boolean wasAcknowledged(Position id, long tick) {
+        Acknowledged ack = acknowledged.get(id);
+        return ack != null && ack.answeredTick < tick;
     }
 
     /** Checks events that a take or a claim has given, and gives their ids. */
@@ -196,9 +201,8 @@ final class GroupHistory {
                 Event event = event(id);
                 assertTrue(Arrays.equals(event.payload(), slice.chunk().payload(i)), "another payload");
                 assertTrue(matches(event), () -> id + " doesn't match");
-                Acknowledged ack = acknowledged.get(id);
                 assertFalse(
-                        ack != null && ack.answeredTick < sentTick,
+                        wasAcknowledged(id, sentTick),
                         () -> id + " comes again after its acknowledgement was answered");
                 ids.add(id);
             }

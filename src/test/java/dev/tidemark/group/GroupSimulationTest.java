@@ -53,6 +53,12 @@ class GroupSimulationTest {
         assertDoesNotThrow(() -> run(16_248, GroupMutant.NONE));
     }
 
+    /** In this seed, an old owner answers a take after the new one has answered the acknowledgement of its event. */
+    @Test
+    void aLateAnswerIsJudgedByTheTimeOfItsTake() {
+        assertDoesNotThrow(() -> run(27_010_105_179L, GroupMutant.NONE));
+    }
+
     @Test
     void everyEventIsAccountedForAndNoAnsweredAcknowledgementIsUndone() {
         long deliveries = LongStream.range(FIRST, FIRST + SEEDS)
