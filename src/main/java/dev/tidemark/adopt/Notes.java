@@ -110,9 +110,12 @@ final class Notes {
             // An overtaken note tells the next process that it can't know of the newest entries.
             return true;
         }
-        // One entry that isn't archived is proof enough of a loss.
-        Position enough = Position.max(archived.next(), lostThrough);
-        return there.owed().isBefore(enough) && !progress.owed().isBefore(enough);
+        return !isProof(there.owed()) && isProof(progress.owed());
+    }
+
+    /** One entry that isn't archived is proof enough of a loss. */
+    private boolean isProof(Position owed) {
+        return !owed.isBefore(Position.max(archived.next(), lostThrough));
     }
 
     /** A loss at the end is always noted, so the note is exact until an entry follows. */
@@ -125,7 +128,9 @@ final class Notes {
             return;
         }
         writing = true;
-        KeyNote note = new KeyNote(began, Position.max(progress.owed(), archived), uncountedAfter, false, mayGoOn());
+        // A later entry that is still there would prove nothing of an earlier one that is gone.
+        Position owed = stored != null && isProof(stored.owed()) ? stored.owed() : progress.owed();
+        KeyNote note = new KeyNote(began, Position.max(owed, archived), uncountedAfter, false, mayGoOn());
         takeIn.note(stream, note).onComplete(written -> {
             if (written.succeeded()) {
                 stored = note;

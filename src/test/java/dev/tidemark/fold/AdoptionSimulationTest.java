@@ -27,6 +27,7 @@ class AdoptionSimulationTest {
     @ParameterizedTest(name = "{1}")
     @CsvSource({
         "27010108880, a rule finds an empty key",
+        "27010109404, entries follow an unread key before a kill",
         "27010115335, a fold ends exactly at the note before a kill",
         "27010115808, a deletion before the adoption hides a later one"
     })
