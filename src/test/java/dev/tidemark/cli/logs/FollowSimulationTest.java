@@ -31,6 +31,12 @@ class FollowSimulationTest {
         assertDoesNotThrow(() -> new FollowSimulation(dir, seed, last -> last).run(Simulation.STEPS));
     }
 
+    /** In this seed the file that was being read is deleted, and the oldest one that is left has a banner and a short line. */
+    @Test
+    void aFileThatNothingTellsFromACopyIsNamed() {
+        assertDoesNotThrow(() -> new FollowSimulation(dir, 27_010_104_325L, last -> last).run(Simulation.STEPS));
+    }
+
     @Test
     void aFollowerThatForgetsTheRequestInDoubtIsFound() {
         assertFound(
