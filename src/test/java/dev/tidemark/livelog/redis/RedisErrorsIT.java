@@ -31,6 +31,8 @@ import org.junit.jupiter.params.provider.CsvSource;
 class RedisErrorsIT {
     private static final Map<String, String> SMALL = Map.of(
             "TIDEMARK_FOLD_MAX_LAG", "200ms",
+            // A refusal for OOM comes only after this wait.
+            "TIDEMARK_MEMORY_APPEND_WAIT", "500ms",
             "TIDEMARK_STREAMS_DEFAULTS_LIVE_MAX_EVENTS", "1000",
             "TIDEMARK_STREAMS_DEFAULTS_TAIL_CAPACITY", "100",
             "TIDEMARK_STREAMS_DEFAULTS_CHUNK_MAX_EVENTS", "50");
