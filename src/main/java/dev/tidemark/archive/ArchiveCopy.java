@@ -19,6 +19,7 @@ import dev.tidemark.catalog.RecordText;
 import dev.tidemark.catalog.StreamRecord;
 import dev.tidemark.event.Erasure;
 import dev.tidemark.event.StoredRequest;
+import dev.tidemark.event.id.Gap;
 import dev.tidemark.event.id.Position;
 import dev.tidemark.event.id.StreamId;
 import java.io.ByteArrayOutputStream;
@@ -36,6 +37,9 @@ import org.jspecify.annotations.Nullable;
  * Copies the excerpts of an archive above a position, part by part, exactly as they stand in the files. {@link ArchiveRebuild} makes an
  * archive of them again. Every part begins with a waypoint, which has the totals before it, and ends with an event. A waypoint marks the
  * place of unreadable excerpts. Appends and reads go on meanwhile. Blocks; one thread at a time.
+ *
+ * <p>Files may be pruned at any moment. The first part then begins later than the caller has expected, so the caller must look again after
+ * that part. A copy that has begun ends early instead.
  */
 public final class ArchiveCopy {
     /**
@@ -64,6 +68,12 @@ public final class ArchiveCopy {
         default <T> T readAfter(Position after, Supplier<T> nothing, Function<ReaderLease, T> read) {
             return read(nothing, read);
         }
+
+        /** See {@link ArchiveReader#removed}. */
+        List<Gap> removed();
+
+        /** See {@link ArchiveAppender#producers}. */
+        Map<Integer, List<StoredRequest>> producers();
 
         /** The totals of all that was pruned, if the files after that are lost; null if the archive has its beginning. */
         default @Nullable ArchiveTotals beforeLostFiles() {
@@ -140,12 +150,20 @@ public final class ArchiveCopy {
      */
     public Part next(int bytes) {
         Taken taken = archive.readAfter(last, () -> new Taken(bytes), lease -> take(lease, bytes));
+        if (totals != null && hasLeft(last.next())) {
+            taken = new Taken(bytes);
+        }
         if (taken.wholeCount > 0) {
             totals = taken.totals;
             last = taken.last;
         }
         return new Part(
                 Blanking.of(taken.whole(), erasure), taken.wholeCount, taken.first, taken.last, taken.blockBytes);
+    }
+
+    /** True if the file of a position has left the disk. A pruning says so before it deletes, so ask after the read. */
+    private boolean hasLeft(Position position) {
+        return archive.removed().stream().anyMatch(gap -> !gap.to().isBefore(position));
     }
 
     private Taken take(ReaderLease lease, int bytes) {
@@ -244,7 +262,7 @@ public final class ArchiveCopy {
         ArchiveTotals end = totals;
         Taken taken = new Taken(0);
         if (end != null && !end.producers.through().equals(Position.ZERO)) {
-            Map<Integer, List<StoredRequest>> requests = archive.producers(end.producers);
+            Map<Integer, List<StoredRequest>> requests = requests(end.producers);
             requests.replaceAll((stripe, all) -> StoredRequest.withoutOutdated(all));
             for (ProducerCheckpoint.Part part : ProducerCheckpoint.parts(requests)) {
                 codec.producers(part, last);
@@ -253,6 +271,19 @@ public final class ArchiveCopy {
             taken.endsHere();
         }
         return new Part(taken.whole(), taken.wholeCount, last, last, 0);
+    }
+
+    /** A pruning moves the requests of its files into a checkpoint at the archive's end, which the copy may not have reached. */
+    private Map<Integer, List<StoredRequest>> requests(ProducerBounds bounds) {
+        Map<Integer, List<StoredRequest>> read = archive.producers(bounds);
+        if (!hasLeft(bounds.from())) {
+            return read;
+        }
+        Map<Integer, List<StoredRequest>> requests = new TreeMap<>(archive.producers());
+        requests.replaceAll((stripe, all) -> all.stream()
+                .filter(request -> !request.ids().first().isAfter(last))
+                .toList());
+        return requests;
     }
 
     /** The totals at the end of the copy, in the form of {@link CleanClose}. */

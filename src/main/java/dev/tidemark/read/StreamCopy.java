@@ -55,12 +55,7 @@ public final class StreamCopy {
 
     /** The next bytes of the segment; none at its end. Don't call this before the last call has completed. */
     public Future<byte[]> next() {
-        return source.onWorker(() -> {
-            if (pieces == null) {
-                pieces = pieces();
-            }
-            return pieces.get();
-        });
+        return source.onWorker(() -> pieces == null ? first() : pieces.get());
     }
 
     /** Names the newest {@link StoredFormat} that the client reads, before the first piece. Otherwise that is 1. */
@@ -69,7 +64,7 @@ public final class StreamCopy {
         return this;
     }
 
-    private Supplier<byte[]> pieces() throws IOException {
+    private byte[] first() throws IOException {
         boolean isJournal = source.stream().name().isJournal();
         int needed = FormatMark.neededFor(copy.record());
         if (needed > Math.max(format, isJournal ? StoredFormat.GROUPS : StoredFormat.PIECES)) {
@@ -82,13 +77,28 @@ public final class StreamCopy {
         }
         Erasure erasure = source.stream().erasure();
         copy.blank(erasure);
-        boolean plain = format < StoredFormat.BLOCKS;
-        if (plain) {
+        if (format < StoredFormat.BLOCKS) {
             copy.withoutBlocks();
         }
-        Supplier<byte[]> copied = plain
+        Supplier<byte[]> copied = ofTier(erasure);
+        if (copied == null) {
+            SegmentPacker local = new SegmentPacker(copy);
+            byte[] piece = local.next();
+            // The file may have left the disk before it was read.
+            copied = ofTier(erasure);
+            if (copied == null) {
+                pieces = local::next;
+                return piece;
+            }
+        }
+        pieces = copied;
+        return copied.get();
+    }
+
+    /** Null if the local disk has the next event. */
+    private @Nullable Supplier<byte[]> ofTier(Erasure erasure) {
+        return format < StoredFormat.BLOCKS
                 ? source.archive().copiedPlainSegment(after)
                 : source.archive().copiedBlankedSegment(after, erasure);
-        return copied == null ? new SegmentPacker(copy)::next : copied;
     }
 }

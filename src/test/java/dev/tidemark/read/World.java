@@ -660,9 +660,13 @@ public final class World implements LiveStream, Workers, EventLoop, Clock, Strea
     // ---- readers
 
     public StreamReads.Ports ports() {
+        return ports(archive);
+    }
+
+    private StreamReads.Ports ports(ArchiveReader folded) {
         return new StreamReads.Ports(
                 this,
-                stream -> archive,
+                stream -> folded,
                 liveLog,
                 this,
                 this,
@@ -677,6 +681,11 @@ public final class World implements LiveStream, Workers, EventLoop, Clock, Strea
 
     public StreamReads reads() {
         return new StreamReads(ports());
+    }
+
+    /** Reads with another archive in the place of this world's. */
+    public StreamReads reads(ArchiveReader folded) {
+        return new StreamReads(ports(folded));
     }
 
     public StreamSource source() {

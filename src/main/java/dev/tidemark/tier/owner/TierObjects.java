@@ -223,7 +223,7 @@ class TierObjects {
         }
     }
 
-    /** The text of an archive's record. A simulation, which has no files, overrides this. */
+    /** The text of an archive's record. */
     String recordOf(ArchiveReader archive) {
         try {
             return archive.copy(Position.ZERO).record();
@@ -253,12 +253,25 @@ class TierObjects {
     @Nullable
     Unconfirmed storeSegment(StreamId stream, StreamSettings settings, ArchiveReader archive, boolean awaited)
             throws IOException {
+        while (true) {
+            Position begin = localBegin(archive);
+            Unconfirmed stored = storeNext(stream, settings, archive, begin, awaited);
+            if (stored != null || begin.equals(localBegin(archive))) {
+                return stored;
+            }
+        }
+    }
+
+    /** Chooses where the next segment begins, and stores that. The choice holds only while the local files begin after {@code begin}. */
+    private @Nullable Unconfirmed storeNext(
+            StreamId stream, StreamSettings settings, ArchiveReader archive, Position begin, boolean awaited)
+            throws IOException {
         StreamObjects objects = StreamObjects.of(stream);
         SegmentChain segments = index.of(objects).segments();
         if (!segments.isEmpty() && hasExpiredBeyond(archive, segments.through())) {
             // Retention went on while the tier was away. The copy can have no hole, so one segment replaces all.
             index.put(objects, new Copied(segments, null));
-            return storeFrom(objects, settings, archive, SegmentChain.EMPTY, Position.ZERO);
+            return storeFrom(objects, settings, archive, begin, SegmentChain.EMPTY, Position.ZERO);
         }
         if (!segments.isEmpty()
                 && (stream.generation().isAdopted()
@@ -268,6 +281,7 @@ class TierObjects {
                     objects,
                     settings,
                     archive,
+                    begin,
                     segments,
                     segments.last().range().after());
             if (longer != null) {
@@ -275,7 +289,7 @@ class TierObjects {
             }
             feet.put(objects, new Foot(segments.last(), 0, 0, true));
         }
-        return storeFrom(objects, settings, archive, segments, segments.through());
+        return storeFrom(objects, settings, archive, begin, segments, segments.through());
     }
 
     /** True if two events may share a segment. A segment stays until its newest event is too old, and keeps all others that long. */
@@ -336,12 +350,15 @@ class TierObjects {
         }
     }
 
-    /** Stores what follows {@code after}; null if that adds nothing to the segments, or lacks events of one that it would replace. A simulation, which has no files, overrides this. */
-    @Nullable
-    Unconfirmed storeFrom(
+    /**
+     * Stores what follows {@code after}. Null if that adds nothing to the segments, or lacks events of one that it would replace, or if files
+     * with its events have left the disk since the look that found {@code begin}.
+     */
+    private @Nullable Unconfirmed storeFrom(
             StreamObjects objects,
             StreamSettings settings,
             ArchiveReader archive,
+            Position begin,
             SegmentChain segments,
             Position after)
             throws IOException {
@@ -363,7 +380,9 @@ class TierObjects {
                 }
             }
             boolean replaces = after.isBefore(segments.through());
-            if (!packer.through().isAfter(segments.through()) || (replaces && !copy.hasAllOfEarlier())) {
+            if (!packer.through().isAfter(segments.through())
+                    || (replaces && !copy.hasAllOfEarlier())
+                    || localBegin(archive).isAfter(Position.max(begin, after))) {
                 return null;
             }
             StreamObjects.Range range =

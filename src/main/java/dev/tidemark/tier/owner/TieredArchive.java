@@ -16,7 +16,6 @@ import dev.tidemark.event.filter.Sieve;
 import dev.tidemark.event.id.Gap;
 import dev.tidemark.event.id.Generation;
 import dev.tidemark.event.id.Position;
-import dev.tidemark.tier.ObjectStore;
 import dev.tidemark.tier.StreamObjects;
 import dev.tidemark.tier.owner.TierIndex.Copied;
 import dev.tidemark.tier.segment.BlankedSegment;
@@ -73,6 +72,17 @@ final class TieredArchive implements ArchiveReader {
                 : removed.get(removed.size() - 1).to();
     }
 
+    /** Finds a result for one {@link #localBegin}, and again if files have left the disk meanwhile. */
+    private <T> T withBegin(Function<Position, T> find) {
+        while (true) {
+            Position begin = localBegin();
+            T found = find.apply(begin);
+            if (begin.equals(localBegin())) {
+                return found;
+            }
+        }
+    }
+
     /** True if something is gone from the local disk, and nobody knows yet whether the tier has it. */
     private boolean isUnknown(Position localBegin) {
         return !localBegin.equals(Position.ZERO)
@@ -127,14 +137,20 @@ final class TieredArchive implements ArchiveReader {
 
     @Override
     public Position earliest() {
-        Position begin = localBegin();
+        return withBegin(this::earliest);
+    }
+
+    private Position earliest(Position begin) {
         CopiedPages.Start start = start(begin);
         return isUnknown(begin) ? Position.ZERO : start == null ? local.earliest() : start.earliest();
     }
 
     @Override
     public long events() {
-        Position begin = localBegin();
+        return withBegin(this::events);
+    }
+
+    private long events(Position begin) {
         CopiedPages.Start start = start(begin);
         if (start == null && !isUnknown(begin)) {
             return local.events();
@@ -153,7 +169,10 @@ final class TieredArchive implements ArchiveReader {
 
     @Override
     public List<Gap> removed() {
-        Position begin = localBegin();
+        return withBegin(this::removed);
+    }
+
+    private List<Gap> removed(Position begin) {
         CopiedPages.Start start = start(begin);
         if (isUnknown(begin)) {
             return List.of();
@@ -216,16 +235,12 @@ final class TieredArchive implements ArchiveReader {
 
     /** Reads from the place that has the events. If local files have left meanwhile, the page may lack theirs, and is read again.
      * The same holds if retention or a sweep has removed a segment under the read. */
-    private ArchivePage read(Function<Position, ArchivePage> from) {
+    private <T> T read(Function<Position, T> from) {
         local.open();
         while (true) {
-            Position begin = localBegin();
             SegmentChain before = index.of(stream).segments();
             try {
-                ArchivePage page = from.apply(begin);
-                if (begin.equals(localBegin())) {
-                    return page;
-                }
+                return withBegin(from);
             } catch (ArchiveException e) {
                 SegmentChain now = index.of(stream).segments();
                 if (before.skipped().equals(now.skipped()) && stamps(before) == stamps(now)) {
@@ -310,6 +325,10 @@ final class TieredArchive implements ArchiveReader {
 
     @Override
     public long eventsThrough(Position event) {
+        return read(begin -> countThrough(event));
+    }
+
+    private long countThrough(Position event) {
         if (segmentAfter(event.previous()) == null) {
             return local.eventsThrough(event);
         }
@@ -324,10 +343,12 @@ final class TieredArchive implements ArchiveReader {
 
     @Override
     public @Nullable Supplier<byte[]> copiedBlankedSegment(Position after, Erasure erasure) {
-        SegmentChain.Part part =
-                segmentAfter(after) == null ? null : index.of(stream).segments().after(after);
-        if (part == null || part.range().blanked(erasure).equals(part.range())) {
-            return copiedSegment(after);
+        SegmentChain.Part part = segmentAfter(after);
+        if (part == null) {
+            return null;
+        }
+        if (part.range().blanked(erasure).equals(part.range())) {
+            return cache.pieces(part.object());
         }
         BlankedSegment blanked = new BlankedSegment(cache, part, erasure);
         return () -> {
@@ -355,21 +376,21 @@ final class TieredArchive implements ArchiveReader {
 
     @Override
     public @Nullable Supplier<byte[]> copiedSegment(Position after) {
-        ObjectStore.Stored segment = segmentAfter(after);
-        return segment == null ? null : cache.pieces(segment);
+        SegmentChain.Part part = segmentAfter(after);
+        return part == null ? null : cache.pieces(part.object());
     }
 
     @Override
     public @Nullable Supplier<byte[]> copiedPlainSegment(Position after) {
-        ObjectStore.Stored segment = segmentAfter(after);
-        return segment == null ? null : new PlainSegment(cache, segment);
+        SegmentChain.Part part = segmentAfter(after);
+        return part == null ? null : new PlainSegment(cache, part.object());
     }
 
-    private ObjectStore.@Nullable Stored segmentAfter(Position after) {
+    private SegmentChain.@Nullable Part segmentAfter(Position after) {
         Position begin = localBegin();
         CopiedPages known = after.isBefore(begin) ? copied(begin) : null;
         return known == null || !after.isBefore(known.end())
                 ? null
-                : index.of(stream).segments().after(after).object();
+                : index.of(stream).segments().after(after);
     }
 }
