@@ -150,7 +150,7 @@ public final class ArchiveCopy {
      */
     public Part next(int bytes) {
         Taken taken = archive.readAfter(last, () -> new Taken(bytes), lease -> take(lease, bytes));
-        if (totals != null && hasLeft(last.next())) {
+        if (totals != null && taken.lacksSome && hasLeft(last.next())) {
             taken = new Taken(bytes);
         }
         if (taken.wholeCount > 0) {
@@ -225,7 +225,8 @@ public final class ArchiveCopy {
             // An archive that is made from this copy must leave everything up to there to the earlier one.
             taken.totals.last = Position.max(taken.totals.last, last);
         }
-        hasHole |= taken.hole || (excerpt.isWaypoint() && excerpt.compareKey(taken.totals.last) > 0);
+        taken.lacksSome |= taken.hole || (excerpt.isWaypoint() && excerpt.compareKey(taken.totals.last) > 0);
+        hasHole |= taken.lacksSome;
         hasOther |= !hasHole && excerpt.hasEvents() && excerpt.key().equals(otherEnd);
         // The record of this loss stands before the beginning of the copy.
         taken.hole |= taken.lostThrough.isAfter(last);
@@ -332,6 +333,8 @@ public final class ArchiveCopy {
         private int blockBytes;
         /** True if something unreadable was passed, and the copy doesn't tell that yet. */
         private boolean hole;
+        /** True if the part has a hole anywhere. */
+        private boolean lacksSome;
         /** End of the recorded losses since the last event before this part. */
         private Position lostThrough = Position.ZERO;
 

@@ -18,6 +18,7 @@ import dev.tidemark.event.FakeClock;
 import dev.tidemark.event.Producer;
 import dev.tidemark.event.StoredFormat;
 import dev.tidemark.event.StoredRequest;
+import dev.tidemark.event.id.Gap;
 import dev.tidemark.event.id.Position;
 import dev.tidemark.event.settings.StreamSettings;
 import dev.tidemark.read.StreamCopy;
@@ -32,6 +33,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.Supplier;
 import org.junit.jupiter.api.Test;
@@ -57,7 +59,8 @@ class LeavingFileIT {
         final List<Position> all = new ArrayList<>();
         final MemoryStore store = new MemoryStore();
         final StreamArchive real;
-        final LeavingFile file;
+        final ArchivePoints points;
+        final List<TierUpload.Source> sources;
         final Tier tier;
         final ArchiveReader tiered;
 
@@ -71,17 +74,10 @@ class LeavingFileIT {
             this.dir = dir;
             this.point = point;
             real = files.open(dir.resolve("archive"));
-            file = new LeavingFile(real, Sample.at(Sample.DAY_MS, 0));
-            tier = new Tier(
-                    store,
-                    new TierOwner(store, "one", 0, dir),
-                    dir,
-                    1,
-                    new Tier.Pace(60_000, 60, true),
-                    () -> List.of(new TierUpload.Source(real.id(), StreamSettings.DEFAULT, () -> file.archive, 0)),
-                    moved -> {},
-                    new FakeClock(Sample.DAY));
-            tiered = tier.over(file.archive, real.id(), 1);
+            points = new ArchivePoints(real);
+            sources = List.of(new TierUpload.Source(real.id(), StreamSettings.DEFAULT, () -> points.archive, 0));
+            tier = start();
+            tiered = tier.over(points.archive, real.id(), 1);
             List<Event> old = new ArrayList<>();
             for (int i = 0; i < OLD_EVENTS; i++) {
                 Position id = Sample.at(i, 0);
@@ -91,6 +87,19 @@ class LeavingFileIT {
             }
             fold(old);
             tier.upload.finish();
+        }
+
+        /** The tier as a new process has it. */
+        Tier start() {
+            return new Tier(
+                    store,
+                    new TierOwner(store, "one", 0, dir),
+                    dir,
+                    1,
+                    new Tier.Pace(60_000, 60, true),
+                    () -> sources,
+                    moved -> {},
+                    new FakeClock(Sample.DAY));
         }
 
         private void fold(List<Event> events) {
@@ -109,11 +118,19 @@ class LeavingFileIT {
             assertEquals(real.watermark(), tier.readable(real.id()));
         }
 
-        void leaveDuring(Trial work) throws IOException {
-            file.leaveAt(point);
-            work.run(this);
-            hasPoint = file.end();
+        void prune() {
+            var unused = real.prune(Sample.at(Sample.DAY_MS, 0), Long.MAX_VALUE, 0, Position.MAX);
             assertFalse(real.removed().isEmpty());
+        }
+
+        void leaveDuring(Trial work) throws IOException {
+            during(work, this::prune);
+        }
+
+        void during(Trial work, Runnable step) throws IOException {
+            points.at(point, step);
+            work.run(this);
+            hasPoint = points.end();
         }
 
         /** Restores a store, which must have no damage. */
@@ -224,7 +241,7 @@ class LeavingFileIT {
             scene.foldOn(1);
             MemoryStore backup = new MemoryStore();
             List<String> holes = new ArrayList<>();
-            scene.leaveDuring(same -> holes.addAll(same.backUp(backup, same.file.archive, StoredFormat.BLOCKS)));
+            scene.leaveDuring(same -> holes.addAll(same.backUp(backup, same.points.archive, StoredFormat.BLOCKS)));
             List<Long> lost = new ArrayList<>();
             new Restore(backup, one -> lost.add(one.lost())).run(scene.dir.resolve("restored"));
             assertEquals(lost.get(0) > 0 ? 1 : 0, holes.size());
@@ -244,6 +261,39 @@ class LeavingFileIT {
                 assertArrayEquals(blanked, joined(given.get(0)));
             }
         });
+    }
+
+    @Test
+    void anExpiredFileThatCannotBeDeletedHoldsUpNoUpload() throws IOException {
+        try (ArchiveFiles files = new ArchiveFiles()) {
+            Scene scene = new Scene(files, dir, 0);
+            scene.foldOn(0);
+            scene.points.undeleted = new Gap(Position.ZERO, scene.real.watermark(), Gap.Reason.EXPIRED);
+            scene.foldOn(1);
+            scene.tier.upload.now(scene.sources);
+            assertEquals(scene.real.watermark(), scene.tier.safe(scene.real.id()));
+        }
+    }
+
+    @Test
+    void nothingSeemsGoneWhileAStartReadsWhereTheCopyBegins() throws IOException {
+        List<Consumer<ArchiveReader>> reads = List.of(
+                archive -> assertEquals(List.of(), archive.removed()),
+                archive -> assertFalse(archive.earliest().isAfter(Sample.at(0, 0))),
+                archive -> assertEquals(OLD_EVENTS + 1, archive.events()),
+                archive -> assertTrue(archive.readReverse(Position.MAX, Position.ZERO, 100, 1 << 20)
+                        .more()));
+        for (Consumer<ArchiveReader> read : reads) {
+            atEachPoint(scene -> {
+                scene.roll();
+                scene.prune();
+                Tier later = scene.start();
+                // This lists the tier, and looks at no stream.
+                later.upload.now(List.of());
+                ArchiveReader archive = later.over(scene.points.archive, scene.real.id(), 1);
+                scene.during(same -> read.accept(archive), later.upload::finish);
+            });
+        }
     }
 
     @Test

@@ -38,8 +38,11 @@ final class ArchiveParts {
     private final StreamId id;
     private volatile WeakReference<Cached> cached = new WeakReference<>(null);
 
-    /** @param folderOrdinal the folder's end at that time */
-    private record Cached(RowState state, long folderOrdinal, RecentPart.Loaded loaded) {}
+    /**
+     * @param folderOrdinal the folder's end at that time
+     * @param producersFrom the folder's first excerpt that producers were known from; a pruning moves that
+     */
+    private record Cached(RowState state, long folderOrdinal, Position producersFrom, RecentPart.Loaded loaded) {}
 
     ArchiveParts(SharedQueue queue, Row row, StreamId id) {
         this.queue = queue;
@@ -121,16 +124,17 @@ final class ArchiveParts {
     private RecentPart.Loaded forReaders(Predicate<ArchiveTotals> isEnough) {
         Cached known = cached.get();
         RowState state = row.state();
-        long folderOrdinal = folderEnd().lastOrdinal(0);
+        ArchiveTotals end = folderEnd();
         if (known != null
                 && row.state().isAlive()
                 && state.hasPartsOf(known.state)
-                && known.folderOrdinal == folderOrdinal
+                && known.folderOrdinal == end.lastOrdinal(0)
+                && known.producersFrom.equals(end.producers.from())
                 && (known.loaded.isAll() || isEnough.test(known.loaded.start()))) {
             return known.loaded;
         }
         RecentPart.Loaded loaded = load(this::folderEnd, isEnough, Splice::forReaders, queue.log()::excerptsForReaders);
-        cached = new WeakReference<>(new Cached(state, folderOrdinal, loaded));
+        cached = new WeakReference<>(new Cached(state, end.lastOrdinal(0), end.producers.from(), loaded));
         return loaded;
     }
 

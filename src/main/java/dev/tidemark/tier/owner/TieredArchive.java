@@ -83,10 +83,25 @@ final class TieredArchive implements ArchiveReader {
         }
     }
 
-    /** True if something is gone from the local disk, and nobody knows yet whether the tier has it. */
-    private boolean isUnknown(Position localBegin) {
-        return !localBegin.equals(Position.ZERO)
-                && (!index.isLoaded() || (index.of(stream).start() == null && continues(index.of(stream), localBegin)));
+    /**
+     * The events from before the local files, by one look at the index. The uploading thread may change that between two looks.
+     *
+     * @param isUnknown true if something is gone from the local disk, and nobody knows yet whether the tier has it
+     * @param copied the copy, if such events are read there
+     */
+    private record Older(boolean isUnknown, @Nullable Copied copied) {
+        CopiedPages.@Nullable Start start() {
+            return copied == null ? null : copied.start();
+        }
+    }
+
+    private Older older(Position localBegin) {
+        boolean isLoaded = index.isLoaded();
+        Copied copied = index.of(stream);
+        boolean continues = continues(copied, localBegin);
+        return new Older(
+                !localBegin.equals(Position.ZERO) && (!isLoaded || (continues && copied.start() == null)),
+                continues ? copied : null);
     }
 
     /** True if the copy has events from before the local files, and only lost files lie between the two. */
@@ -105,12 +120,6 @@ final class TieredArchive implements ArchiveReader {
         List<Gap> gaps = new ArrayList<>(page.gaps());
         gaps.add(new Gap(from, through, Gap.Reason.DAMAGED));
         return new ArchivePage(page.events(), gaps, page.more());
-    }
-
-    /** The beginning of the copy, if events from before the local files are read there; else null. */
-    private CopiedPages.@Nullable Start start(Position localBegin) {
-        Copied copied = index.of(stream);
-        return continues(copied, localBegin) ? copied.start() : null;
     }
 
     // ---- figures
@@ -141,8 +150,9 @@ final class TieredArchive implements ArchiveReader {
     }
 
     private Position earliest(Position begin) {
-        CopiedPages.Start start = start(begin);
-        return isUnknown(begin) ? Position.ZERO : start == null ? local.earliest() : start.earliest();
+        Older older = older(begin);
+        CopiedPages.Start start = older.start();
+        return older.isUnknown() ? Position.ZERO : start == null ? local.earliest() : start.earliest();
     }
 
     @Override
@@ -151,8 +161,9 @@ final class TieredArchive implements ArchiveReader {
     }
 
     private long events(Position begin) {
-        CopiedPages.Start start = start(begin);
-        if (start == null && !isUnknown(begin)) {
+        Older older = older(begin);
+        CopiedPages.Start start = older.start();
+        if (start == null && !older.isUnknown()) {
             return local.events();
         }
         long before = start == null ? 0 : start.eventsBefore();
@@ -173,8 +184,9 @@ final class TieredArchive implements ArchiveReader {
     }
 
     private List<Gap> removed(Position begin) {
-        CopiedPages.Start start = start(begin);
-        if (isUnknown(begin)) {
+        Older older = older(begin);
+        CopiedPages.Start start = older.start();
+        if (older.isUnknown()) {
             return List.of();
         }
         if (start == null) {
@@ -207,16 +219,21 @@ final class TieredArchive implements ArchiveReader {
 
     // ---- reads
 
-    /** The copy, for a read of events up to {@code localBegin}; null if the local archive has to answer. */
-    private @Nullable CopiedPages copied(Position localBegin) {
-        if (isUnknown(localBegin)) {
+    /** The segments for a read of events up to {@code localBegin}; null if the local archive has to answer. */
+    private @Nullable SegmentChain segments(Position localBegin) {
+        Older older = older(localBegin);
+        if (older.isUnknown()) {
             throw new ArchiveException(
                     ArchiveException.Kind.IO, "older events may be in the tier, which wasn't reached yet");
         }
-        Copied copied = index.of(stream);
-        return continues(copied, localBegin)
-                ? new CopiedPages(new SegmentBlocks(copied.segments(), cache), generation, stripe, copied.through())
-                : null;
+        return older.copied() == null ? null : older.copied().segments();
+    }
+
+    private @Nullable CopiedPages copied(Position localBegin) {
+        SegmentChain segments = segments(localBegin);
+        return segments == null
+                ? null
+                : new CopiedPages(new SegmentBlocks(segments, cache), generation, stripe, segments.through());
     }
 
     @Override
@@ -315,8 +332,8 @@ final class TieredArchive implements ArchiveReader {
     }
 
     private boolean hasOlder(Position localBegin, Position from) {
-        CopiedPages.Start start = start(localBegin);
-        return isUnknown(localBegin) || (start != null && !from.isAfter(localBegin));
+        Older older = older(localBegin);
+        return older.isUnknown() || (older.start() != null && !from.isAfter(localBegin));
     }
 
     private static long stamps(SegmentChain segments) {
@@ -388,9 +405,7 @@ final class TieredArchive implements ArchiveReader {
 
     private SegmentChain.@Nullable Part segmentAfter(Position after) {
         Position begin = localBegin();
-        CopiedPages known = after.isBefore(begin) ? copied(begin) : null;
-        return known == null || !after.isBefore(known.end())
-                ? null
-                : index.of(stream).segments().after(after);
+        SegmentChain segments = after.isBefore(begin) ? segments(begin) : null;
+        return segments == null || !after.isBefore(segments.through()) ? null : segments.after(after);
     }
 }

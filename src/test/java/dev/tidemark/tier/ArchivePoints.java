@@ -3,52 +3,56 @@ package dev.tidemark.tier;
 import dev.tidemark.archive.ArchiveCopy;
 import dev.tidemark.archive.ArchiveReader;
 import dev.tidemark.archive.store.StreamArchive;
+import dev.tidemark.event.id.Gap;
 import dev.tidemark.event.id.Position;
 import java.lang.reflect.InvocationHandler;
 import java.lang.reflect.InvocationTargetException;
 import java.lang.reflect.Method;
 import java.lang.reflect.Proxy;
+import java.util.List;
 import java.util.Set;
 import java.util.function.Function;
 
 /**
- * Prunes an archive at one point of a reader's work, as the fold does on its own thread. Points lie before each call of the archive, and at
- * both ends of each lease.
+ * Takes another thread's step at one point of a reader's work. Points lie before each call of an archive, and at both ends of each lease.
  */
-final class LeavingFile implements InvocationHandler {
+final class ArchivePoints implements InvocationHandler {
     /** Calls whose results no pruning changes. */
     private static final Set<String> WITHOUT_POINT = Set.of("id", "record", "open", "watermark", "readableThrough");
 
     /** The archive with these points. */
     final ArchiveReader archive = (ArchiveReader) Proxy.newProxyInstance(
-            LeavingFile.class.getClassLoader(), new Class<?>[] {ArchiveReader.class, ArchiveCopy.Source.class}, this);
+            ArchivePoints.class.getClassLoader(), new Class<?>[] {ArchiveReader.class, ArchiveCopy.Source.class}, this);
+
+    /** If not null, a pruning has published this, and hasn't deleted its files. */
+    Gap undeleted;
 
     private final StreamArchive real;
-    private final Position olderThan;
-    /** Negative while no work is under way, and after the pruning. */
+    private Runnable step;
+    /** Negative while no work is under way, and after the step. */
     private int pointsLeft = -1;
 
-    LeavingFile(StreamArchive real, Position olderThan) {
+    ArchivePoints(StreamArchive real) {
         this.real = real;
-        this.olderThan = olderThan;
     }
 
-    /** Lets the file leave at the point with this number, from 0. */
-    void leaveAt(int point) {
+    /** Takes a step at the point with this number, from 0. */
+    void at(int point, Runnable next) {
+        step = next;
         pointsLeft = point;
     }
 
-    /** Ends the work. False if that had too few points, so that the file has left only now. */
+    /** Ends the work. False if that had too few points, so that the step came only now. */
     boolean end() {
-        boolean hasLeft = pointsLeft < 0;
+        boolean wasTaken = pointsLeft < 0;
         pointsLeft = Math.min(pointsLeft, 0);
         pass();
-        return hasLeft;
+        return wasTaken;
     }
 
     private void pass() {
         if (pointsLeft >= 0 && pointsLeft-- == 0) {
-            var unused = real.prune(olderThan, Long.MAX_VALUE, 0, Position.MAX);
+            step.run();
         }
     }
 
@@ -56,6 +60,9 @@ final class LeavingFile implements InvocationHandler {
     public Object invoke(Object proxy, Method method, Object[] arguments) throws Throwable {
         if (method.getName().equals("copy")) {
             return new ArchiveCopy((ArchiveCopy.Source) proxy, (Position) arguments[0]);
+        }
+        if (method.getName().equals("removed") && undeleted != null) {
+            return List.of(undeleted);
         }
         if (!WITHOUT_POINT.contains(method.getName())) {
             pass();
@@ -71,10 +78,10 @@ final class LeavingFile implements InvocationHandler {
         }
     }
 
-    private <A, B> Function<A, B> passing(Function<A, B> step) {
+    private <A, B> Function<A, B> passing(Function<A, B> read) {
         return lease -> {
             pass();
-            B result = step.apply(lease);
+            B result = read.apply(lease);
             pass();
             return result;
         };
