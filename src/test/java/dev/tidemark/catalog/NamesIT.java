@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.tidemark.support.Command;
 import dev.tidemark.support.RunningServer;
+import dev.tidemark.support.build.Nightly;
 import dev.tidemark.support.client.Api;
 import dev.tidemark.support.client.Follower;
 import dev.tidemark.support.client.PlainRedis;
@@ -25,6 +26,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 
 /** Stream names are user input: every legal one is the same stream everywhere, every other is refused everywhere. */
 @TestMethodOrder(MethodOrderer.OrderAnnotation.class)
+@Nightly
 class NamesIT {
     /** The one file in the archive that belongs to no stream. */
     private static final String OF_ALL_STREAMS = "archive/newest.event";

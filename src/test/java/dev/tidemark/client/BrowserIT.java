@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import dev.tidemark.support.RunningServer;
 import dev.tidemark.support.Waiting;
 import dev.tidemark.support.browser.Chromium;
+import dev.tidemark.support.build.Nightly;
 import dev.tidemark.support.client.Api;
 import dev.tidemark.support.proxy.FrontProxy;
 import java.util.List;
@@ -24,6 +25,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
  */
 @Tag("clients")
 @Timeout(Waiting.TEST_DEADLINE_S)
+@Nightly
 class BrowserIT {
     private static final Chromium CHROMIUM = new Chromium();
     /** A page that logs what {@code follow} gives. */

@@ -9,6 +9,7 @@ import dev.tidemark.support.LineProgram;
 import dev.tidemark.support.RunningServer;
 import dev.tidemark.support.Waiting;
 import dev.tidemark.support.browser.Chromium;
+import dev.tidemark.support.build.Nightly;
 import dev.tidemark.support.build.Program;
 import dev.tidemark.support.proxy.FrontProxy;
 import dev.tidemark.support.proxy.TcpProxy;
@@ -35,6 +36,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** {@code tidemark.js} in Node.js and in Chromium: the cases of {@code src/test/js/cases.mjs}, and the examples of the documents. */
 @Timeout(Waiting.TEST_DEADLINE_S)
+@Nightly
 class JavaScriptIT {
     private static final Chromium CHROMIUM = new Chromium();
 

@@ -13,6 +13,7 @@ import dev.tidemark.support.RunningServer;
 import dev.tidemark.support.ServerProcess;
 import dev.tidemark.support.Waiting;
 import dev.tidemark.support.browser.BrowserPage;
+import dev.tidemark.support.build.Nightly;
 import dev.tidemark.support.client.Api;
 import dev.tidemark.support.client.GroupCaller;
 import dev.tidemark.support.client.PlainRedis;
@@ -40,6 +41,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** The console in a real browser. */
 @Timeout(Waiting.TEST_DEADLINE_S)
+@Nightly
 class ConsoleIT {
     /** More of them: {@code -Dtidemark.streams=10000}. */
     private static final int STREAMS = Integer.getInteger("tidemark.streams", 300);

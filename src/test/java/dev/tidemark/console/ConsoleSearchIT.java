@@ -12,6 +12,7 @@ import dev.tidemark.support.RunningServer;
 import dev.tidemark.support.ServerProcess;
 import dev.tidemark.support.Waiting;
 import dev.tidemark.support.browser.BrowserPage;
+import dev.tidemark.support.build.Nightly;
 import dev.tidemark.support.client.Api;
 import io.vertx.core.json.Json;
 import io.vertx.core.json.JsonObject;
@@ -35,6 +36,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** The console's search, columns and download in a real browser. A longer log: {@code -Dtidemark.events=1000000}. */
 @Timeout(Waiting.TEST_DEADLINE_S)
+@Nightly
 class ConsoleSearchIT {
     private static final int EVENTS = Integer.getInteger("tidemark.events", 10_000);
     private static final int BATCH = 2_000;

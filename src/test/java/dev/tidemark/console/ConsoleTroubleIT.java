@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import dev.tidemark.support.RunningServer;
 import dev.tidemark.support.Waiting;
 import dev.tidemark.support.browser.BrowserPage;
+import dev.tidemark.support.build.Nightly;
 import dev.tidemark.support.client.Api;
 import dev.tidemark.support.client.GroupCaller;
 import io.vertx.core.json.JsonObject;
@@ -18,6 +19,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 
 /** Finding dead letters among many idle streams, on a phone. */
 @Timeout(1_200)
+@Nightly
 class ConsoleTroubleIT {
     /** More of them: {@code -Dtidemark.streams=100000}. */
     private static final int STREAMS = Integer.getInteger("tidemark.streams", 100);

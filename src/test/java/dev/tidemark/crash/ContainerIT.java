@@ -8,6 +8,7 @@ import dev.tidemark.support.Seed;
 import dev.tidemark.support.ServerProcess;
 import dev.tidemark.support.Speed;
 import dev.tidemark.support.Waiting;
+import dev.tidemark.support.build.Nightly;
 import dev.tidemark.support.build.SkippedTests;
 import dev.tidemark.support.client.Api;
 import java.io.IOException;
@@ -28,6 +29,7 @@ import org.junit.jupiter.api.io.TempDir;
  * the child Redis with it.
  */
 @Tag("R32")
+@Nightly
 class ContainerIT {
     private static final String STREAM = "flights";
     private static final int ROUNDS = Integer.getInteger("tidemark.container.rounds", 2);

@@ -7,6 +7,7 @@ import dev.tidemark.support.Command;
 import dev.tidemark.support.Seed;
 import dev.tidemark.support.ServerProcess;
 import dev.tidemark.support.Waiting;
+import dev.tidemark.support.build.Nightly;
 import dev.tidemark.support.client.Api;
 import dev.tidemark.support.client.GroupAt;
 import dev.tidemark.support.cluster.LocalCluster;
@@ -39,6 +40,7 @@ import org.junit.jupiter.api.io.TempDir;
  * <p>Properties: {@code tidemark.events}, {@code tidemark.rounds} (kills of a server), {@code tidemark.spread} (members of the cluster's
  * stream), and {@code tidemark.seed}, which repeats the choices but not the timing.
  */
+@Nightly
 class GroupHarnessIT {
     private static final int EVENTS = Integer.getInteger("tidemark.events", 20_000);
     private static final int ROUNDS = Integer.getInteger("tidemark.rounds", 1);

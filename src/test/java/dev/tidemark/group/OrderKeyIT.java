@@ -8,6 +8,7 @@ import dev.tidemark.resp.RespSocket;
 import dev.tidemark.support.Sample;
 import dev.tidemark.support.ServerProcess;
 import dev.tidemark.support.Waiting;
+import dev.tidemark.support.build.Nightly;
 import dev.tidemark.support.build.Smoke;
 import dev.tidemark.support.build.TestJvms;
 import dev.tidemark.support.cluster.LocalCluster;
@@ -25,6 +26,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Groups with {@code order_key} on real servers. {@code tidemark.events} sets the number of flights, up to 20,000. */
 @Timeout(Waiting.TEST_DEADLINE_S)
+@Nightly
 class OrderKeyIT {
     private static final int EVENTS = Integer.getInteger("tidemark.events", 5_000);
 

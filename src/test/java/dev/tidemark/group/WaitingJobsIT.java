@@ -10,6 +10,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import dev.tidemark.support.RunningServer;
 import dev.tidemark.support.ServerProcess;
 import dev.tidemark.support.Waiting;
+import dev.tidemark.support.build.Nightly;
 import dev.tidemark.support.build.Smoke;
 import dev.tidemark.support.client.Api;
 import dev.tidemark.support.client.ConsumerSocket;
@@ -33,6 +34,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Waiting jobs on real servers. {@code tidemark.events} sets the number of scheduled jobs, and adds the test of the limits. */
+@Nightly
 class WaitingJobsIT {
     private static final int EVENTS = Integer.getInteger("tidemark.events", 1_200);
     private static final long HOUR_MS = 3_600_000;

@@ -10,6 +10,7 @@ import dev.tidemark.support.Command;
 import dev.tidemark.support.Seed;
 import dev.tidemark.support.ServerProcess;
 import dev.tidemark.support.Waiting;
+import dev.tidemark.support.build.Nightly;
 import dev.tidemark.support.client.Api;
 import dev.tidemark.support.load.ProducerClient;
 import dev.tidemark.support.proxy.LossyProxy;
@@ -39,6 +40,7 @@ import org.junit.jupiter.api.io.TempDir;
  */
 @Tag("R28")
 @Tag("T13")
+@Nightly
 class ExactlyOnceIT {
     private static final long SEED = Seed.value();
     private static final String STREAM = "orders";

@@ -7,6 +7,7 @@ import dev.tidemark.archive.Trees;
 import dev.tidemark.support.ServerProcess;
 import dev.tidemark.support.Speed;
 import dev.tidemark.support.Waiting;
+import dev.tidemark.support.build.Nightly;
 import dev.tidemark.support.client.Api;
 import dev.tidemark.support.jvm.FreshJvms;
 import io.vertx.core.json.JsonObject;
@@ -37,6 +38,7 @@ import org.junit.jupiter.api.io.TempDir;
  * its times are held; the build takes fewer, and has other things to do meanwhile.
  */
 @FreshJvms
+@Nightly
 class ManyStreamsIT {
     private static final int STREAMS = Integer.getInteger("tidemark.streams", 1_000);
     private static final int EVENTS = 20;

@@ -11,6 +11,7 @@ import dev.tidemark.support.Sample;
 import dev.tidemark.support.Seed;
 import dev.tidemark.support.ServerProcess;
 import dev.tidemark.support.Waiting;
+import dev.tidemark.support.build.Nightly;
 import dev.tidemark.support.build.Smoke;
 import dev.tidemark.support.client.Api;
 import dev.tidemark.support.client.Follower;
@@ -39,6 +40,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Streams with an acceptance window, as their writers and readers see them. */
+@Nightly
 class WindowIT {
     private static final String ENVELOPES = "application/vnd.tidemark.events+ndjson";
     /** Milliseconds into which the week is squeezed. */

@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.tidemark.support.Waiting;
 import dev.tidemark.support.browser.BrowserPage;
+import dev.tidemark.support.build.Nightly;
 import dev.tidemark.support.build.NpmModules;
 import dev.tidemark.support.build.Program;
 import dev.tidemark.support.build.TestJvms;
@@ -19,6 +20,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** The chat page of the guide for a model's answer, in Chromium. */
 @Timeout(Waiting.TEST_DEADLINE_S)
+@Nightly
 class AnswerGuideIT {
     static final String OWN_CLIENT = "## Without the AI SDK";
 

@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import dev.tidemark.support.Waiting;
 import dev.tidemark.support.browser.Chromium;
+import dev.tidemark.support.build.Nightly;
 import dev.tidemark.support.build.Program;
 import java.io.IOException;
 import java.net.URI;
@@ -20,6 +21,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** The commands of the README, the tutorial and the guides print what the pages show. {@link Walkthrough} has the rules for pages. */
 @Timeout(Waiting.TEST_DEADLINE_S)
+@Nightly
 class GuidesIT {
     /** Reloads the feed after its first message, and from then on logs the feed's text at each change. */
     private static final String RELOAD_ONCE = """

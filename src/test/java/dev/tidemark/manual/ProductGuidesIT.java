@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import dev.tidemark.support.Waiting;
 import dev.tidemark.support.browser.Chromium;
+import dev.tidemark.support.build.Nightly;
 import dev.tidemark.support.build.Program;
 import dev.tidemark.support.build.Python;
 import dev.tidemark.support.build.TestJvms;
@@ -22,6 +23,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** The dashboard, the shop and the chat run as their guides print them, also through a kill of the server, and the shop after a restore. */
 @Timeout(Waiting.TEST_DEADLINE_S)
+@Nightly
 class ProductGuidesIT {
     /** Shows in the title how many rows have each temperature. */
     private static final String WATCH_DASHBOARD = """

@@ -8,6 +8,7 @@ import dev.tidemark.support.LineProgram;
 import dev.tidemark.support.RunningServer;
 import dev.tidemark.support.ServerProcess;
 import dev.tidemark.support.Waiting;
+import dev.tidemark.support.build.Nightly;
 import dev.tidemark.support.build.Program;
 import dev.tidemark.support.build.TestJvms;
 import dev.tidemark.support.client.GroupCaller;
@@ -23,6 +24,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** The workers of {@code docs/java.md} and {@code docs/redis.md}, run as they stand there. */
 @Timeout(Waiting.TEST_DEADLINE_S)
+@Nightly
 class WorkerExamplesIT {
     private static final String URL = "http://127.0.0.1:8440";
     private static final int PORT = TestJvms.freePort();

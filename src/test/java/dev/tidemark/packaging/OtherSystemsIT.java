@@ -10,6 +10,7 @@ import dev.tidemark.runtime.OperatingSystem;
 import dev.tidemark.support.Command;
 import dev.tidemark.support.ServerProcess;
 import dev.tidemark.support.Waiting;
+import dev.tidemark.support.build.Nightly;
 import dev.tidemark.support.build.Program;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
@@ -24,6 +25,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** The jar as on macOS and Windows, whose differences are imitated on Linux. */
 @Timeout(Waiting.TEST_DEADLINE_S)
+@Nightly
 class OtherSystemsIT {
     private static final String MAC = "-D" + OperatingSystem.IMITATED + "=Mac";
     private static final String WINDOWS = "-D" + OperatingSystem.IMITATED + "=Windows";

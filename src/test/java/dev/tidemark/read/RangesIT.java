@@ -7,6 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import dev.tidemark.event.id.EventId;
 import dev.tidemark.support.RunningServer;
 import dev.tidemark.support.Waiting;
+import dev.tidemark.support.build.Nightly;
 import dev.tidemark.support.client.Api;
 import io.vertx.core.json.JsonArray;
 import io.vertx.core.json.JsonObject;
@@ -28,6 +29,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 
 /** Last N and ranges across the seam: exact, whatever is in memory, in the live log, in the archive, or on its way there. */
 @TestMethodOrder(MethodOrderer.OrderAnnotation.class)
+@Nightly
 class RangesIT {
     private static final int ALL = 1_100;
     private static final int LIVE = 100;

@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.tidemark.support.Waiting;
+import dev.tidemark.support.build.Nightly;
 import dev.tidemark.support.client.Api;
 import dev.tidemark.support.client.Crowd;
 import dev.tidemark.support.client.FollowConnection;
@@ -27,6 +28,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Subscribers on two nodes, while the third is killed and comes back. {@code tidemark.subscribers}: so many on each of the two. */
+@Nightly
 class RelayIT {
     private static final int SUBSCRIBERS = Integer.getInteger("tidemark.subscribers", 200);
     private static final int BATCH = 20;

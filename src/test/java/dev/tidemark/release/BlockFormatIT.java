@@ -8,6 +8,7 @@ import dev.tidemark.catalog.RecordText;
 import dev.tidemark.event.id.StreamId;
 import dev.tidemark.support.Command;
 import dev.tidemark.support.ServerProcess;
+import dev.tidemark.support.build.Nightly;
 import dev.tidemark.support.client.Api;
 import dev.tidemark.tier.Backup;
 import dev.tidemark.tier.StoreUrl;
@@ -30,6 +31,7 @@ import org.junit.jupiter.api.Test;
  * Format 3 opens whole. The sample has the data directory of a killed server, with blocks in the archive and packs that only Redis has, and
  * its tier and a backup from before those packs.
  */
+@Nightly
 class BlockFormatIT extends FormatSample {
     static final Path SAMPLE = Path.of("src/test/resources/formats/3.tar.gz");
 

@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.tidemark.support.Command;
 import dev.tidemark.support.ServerProcess;
+import dev.tidemark.support.build.Nightly;
 import dev.tidemark.support.client.DurableAt;
 import io.vertx.core.json.JsonArray;
 import io.vertx.core.json.JsonObject;
@@ -18,6 +19,7 @@ import java.util.Map;
 import org.junit.jupiter.api.Test;
 
 /** Format 9 opens whole. The sample has the data directory of a killed server, and its tier and a backup from one event earlier. */
+@Nightly
 class DurableFormatIT extends FormatSample {
     static final Path SAMPLE = Path.of("src/test/resources/formats/9.tar.gz");
 

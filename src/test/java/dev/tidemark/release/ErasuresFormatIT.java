@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.tidemark.support.Command;
 import dev.tidemark.support.ServerProcess;
+import dev.tidemark.support.build.Nightly;
 import dev.tidemark.support.client.Api;
 import io.vertx.core.json.Json;
 import io.vertx.core.json.JsonObject;
@@ -18,6 +19,7 @@ import java.util.Map;
 import org.junit.jupiter.api.Test;
 
 /** Format 10 opens whole: a collection whose last copy is erased, and erasures before and after their sweep. */
+@Nightly
 class ErasuresFormatIT extends FormatSample {
     static final Path SAMPLE = Path.of("src/test/resources/formats/10.tar.gz");
 

@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.tidemark.support.Command;
 import dev.tidemark.support.ServerProcess;
+import dev.tidemark.support.build.Nightly;
 import dev.tidemark.support.client.Api;
 import dev.tidemark.support.client.GroupAt;
 import io.vertx.core.json.JsonObject;
@@ -21,6 +22,7 @@ import org.junit.jupiter.api.Test;
  * Format 4 opens whole. The sample has the data directory of a killed server, whose newest records of groups are only in Redis, and its tier
  * and a backup from before those records.
  */
+@Nightly
 class GroupFormatIT extends FormatSample {
     static final Path SAMPLE = Path.of("src/test/resources/formats/4.tar.gz");
 

@@ -7,6 +7,7 @@ import dev.tidemark.client.NewEvent;
 import dev.tidemark.client.TidemarkClient;
 import dev.tidemark.support.Command;
 import dev.tidemark.support.ServerProcess;
+import dev.tidemark.support.build.Nightly;
 import dev.tidemark.support.client.Api;
 import io.vertx.core.json.JsonObject;
 import java.io.IOException;
@@ -21,6 +22,7 @@ import org.junit.jupiter.api.Test;
  * Format 5 opens whole. The sample has the data directory of a killed server, and its tier and a backup from before the last stream. It has
  * finished streams, and lifetimes that are counting.
  */
+@Nightly
 class LifetimeFormatIT extends FormatSample {
     static final Path SAMPLE = Path.of("src/test/resources/formats/5.tar.gz");
 

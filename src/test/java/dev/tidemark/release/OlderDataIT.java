@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.tidemark.event.StoredFormat;
 import dev.tidemark.support.ServerProcess;
+import dev.tidemark.support.build.Nightly;
 import dev.tidemark.support.client.Api;
 import io.vertx.core.json.JsonObject;
 import java.io.IOException;
@@ -24,6 +25,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** The data of formats 1 to 6 gets format 8 only if its operator sets {@code archive.young_bytes: auto}, and stays whole either way. */
+@Nightly
 class OlderDataIT {
     private static final int FLEET = 1_000;
     /** The samples whose servers are killed. The others reach the same two formats, and stop in order. */

@@ -14,6 +14,7 @@ import dev.tidemark.livelog.RedisProcess;
 import dev.tidemark.support.Command;
 import dev.tidemark.support.ServerProcess;
 import dev.tidemark.support.Signals;
+import dev.tidemark.support.build.Nightly;
 import dev.tidemark.support.build.Program;
 import dev.tidemark.support.build.TestJvms;
 import dev.tidemark.support.client.Api;
@@ -50,6 +51,7 @@ import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
  * The first release knows no marks of formats, and must be kept out by them all the same.
  */
 @EnabledIfSystemProperty(named = "tidemark.release.jar", matches = ".+")
+@Nightly
 class OlderServerIT extends NewerFormatContract {
     private static final String PIECES_BEGIN = "small folds share one queue from now on";
 

@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.tidemark.support.Command;
 import dev.tidemark.support.ServerProcess;
+import dev.tidemark.support.build.Nightly;
 import dev.tidemark.support.client.Api;
 import dev.tidemark.support.client.GroupAt;
 import io.vertx.core.json.JsonObject;
@@ -17,6 +18,7 @@ import java.util.Map;
 import org.junit.jupiter.api.Test;
 
 /** Format 7 opens whole. The sample has the data directory of a killed server, and its tier and a backup from one step earlier. An event is its own key. */
+@Nightly
 class OrderKeyFormatIT extends FormatSample {
     static final Path SAMPLE = Path.of("src/test/resources/formats/7.tar.gz");
 

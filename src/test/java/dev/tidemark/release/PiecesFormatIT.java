@@ -8,6 +8,7 @@ import dev.tidemark.archive.data.Disk;
 import dev.tidemark.support.Command;
 import dev.tidemark.support.ServerProcess;
 import dev.tidemark.support.Waiting;
+import dev.tidemark.support.build.Nightly;
 import dev.tidemark.support.client.Api;
 import dev.tidemark.support.client.GroupAt;
 import io.vertx.core.json.JsonObject;
@@ -26,6 +27,7 @@ import org.junit.jupiter.api.Test;
  * Format 8 opens whole, with default settings. The sample has the data directory of a killed server, and its tier and a backup from one event
  * earlier. Its shared queue has a stream of pieces, one with a folder and pieces after its base, a journal, and a deleted stream.
  */
+@Nightly
 class PiecesFormatIT extends FormatSample {
     static final Path SAMPLE = Path.of("src/test/resources/formats/8.tar.gz");
 

@@ -8,6 +8,7 @@ import dev.tidemark.livelog.RedisProcess;
 import dev.tidemark.support.Command;
 import dev.tidemark.support.ServerProcess;
 import dev.tidemark.support.Waiting;
+import dev.tidemark.support.build.Nightly;
 import dev.tidemark.support.build.TestJvms;
 import dev.tidemark.support.client.Api;
 import io.vertx.core.json.JsonArray;
@@ -30,6 +31,7 @@ import org.junit.jupiter.params.provider.MethodSource;
 /** Data that a {@link Release} has written opens whole: each answer has all that the release's own answer had. */
 @ParameterizedClass
 @MethodSource("dev.tidemark.release.Release#all")
+@Nightly
 class SamplesIT {
     @Parameter
     Path release;

@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.tidemark.livelog.RedisProcess;
 import dev.tidemark.support.ServerProcess;
+import dev.tidemark.support.build.Nightly;
 import dev.tidemark.support.build.TestJvms;
 import dev.tidemark.support.client.Api;
 import io.vertx.core.json.JsonObject;
@@ -19,6 +20,7 @@ import org.junit.jupiter.api.Test;
 /**
  * Format 2 opens whole. The sample has the Redis and the tier of a killed node with two spread streams, some of whose events are only in Redis.
  */
+@Nightly
 class SpreadFormatIT extends FormatSample {
     private static final Path SAMPLE = Path.of("src/test/resources/formats/2.tar.gz");
 

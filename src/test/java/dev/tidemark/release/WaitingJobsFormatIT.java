@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.tidemark.support.Command;
 import dev.tidemark.support.ServerProcess;
+import dev.tidemark.support.build.Nightly;
 import dev.tidemark.support.client.GroupAt;
 import io.vertx.core.json.JsonObject;
 import java.io.IOException;
@@ -16,6 +17,7 @@ import java.util.Map;
 import org.junit.jupiter.api.Test;
 
 /** The waiting jobs of format 10 open whole, two hours later. An event is its own key and due time. */
+@Nightly
 class WaitingJobsFormatIT extends FormatSample {
     static final Path SAMPLE = Path.of("src/test/resources/formats/10-jobs.tar.gz");
 

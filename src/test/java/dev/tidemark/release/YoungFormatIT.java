@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import dev.tidemark.support.Command;
 import dev.tidemark.support.ServerProcess;
 import dev.tidemark.support.Waiting;
+import dev.tidemark.support.build.Nightly;
 import dev.tidemark.support.client.Api;
 import io.vertx.core.json.JsonObject;
 import java.io.IOException;
@@ -20,6 +21,7 @@ import org.junit.jupiter.api.Test;
  * Format 6 opens whole, also without {@code archive.young_bytes}. The sample has the data directory of a killed server, and its tier and a
  * backup from before the last stream. Its shared queue has idle streams, a deleted one and one that has moved.
  */
+@Nightly
 class YoungFormatIT extends FormatSample {
     static final Path SAMPLE = Path.of("src/test/resources/formats/6.tar.gz");
 

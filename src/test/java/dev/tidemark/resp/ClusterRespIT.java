@@ -9,6 +9,7 @@ import dev.tidemark.event.id.StreamName;
 import dev.tidemark.remote.Shards;
 import dev.tidemark.support.ServerProcess;
 import dev.tidemark.support.Waiting;
+import dev.tidemark.support.build.Nightly;
 import dev.tidemark.support.build.TestJvms;
 import dev.tidemark.support.client.Api;
 import dev.tidemark.support.cluster.LocalCluster;
@@ -34,6 +35,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** The ports for Redis clients of two real nodes, with a shard each. The last case kills the second node. */
 @TestMethodOrder(MethodOrderer.OrderAnnotation.class)
+@Nightly
 class ClusterRespIT {
     private static final Pattern NUMBER = Pattern.compile("\"n\":(\\d+)");
     private static final Pattern ID = Pattern.compile("\\d{13}-\\d+");

@@ -28,6 +28,7 @@ import dev.tidemark.shard.RealMachine;
 import dev.tidemark.shard.Shard;
 import dev.tidemark.support.Signals;
 import dev.tidemark.support.Waiting;
+import dev.tidemark.support.build.Nightly;
 import dev.tidemark.support.client.Api;
 import dev.tidemark.support.cluster.ClusterMarks;
 import dev.tidemark.support.load.Ledger;
@@ -68,6 +69,7 @@ import org.junit.jupiter.params.provider.ValueSource;
  * A shard of a cluster that changes its owner. Fault model: the old owner is alive and doesn't know, as after a pause, and nothing of it reaches
  * the new one but by Redis and the tier.
  */
+@Nightly
 class ShardIT {
     private static final String OWNER_KEY = "{tidemark.0}:owner";
 

@@ -12,6 +12,7 @@ import dev.tidemark.event.id.StreamName;
 import dev.tidemark.support.Command;
 import dev.tidemark.support.ServerProcess;
 import dev.tidemark.support.Waiting;
+import dev.tidemark.support.build.Nightly;
 import dev.tidemark.support.client.Api;
 import dev.tidemark.support.cluster.LocalCluster;
 import dev.tidemark.support.cluster.NodeProcess;
@@ -39,6 +40,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Verify, backup, restore, export and retention of spread streams in a cluster. */
 @TestMethodOrder(MethodOrderer.OrderAnnotation.class)
+@Nightly
 class SpreadArchiveIT {
     private static final String ORDERS = "orders";
     private static final int PRODUCERS = 12;

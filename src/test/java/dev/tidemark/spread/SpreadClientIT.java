@@ -18,6 +18,7 @@ import dev.tidemark.support.Command;
 import dev.tidemark.support.ServerProcess;
 import dev.tidemark.support.Signals;
 import dev.tidemark.support.Waiting;
+import dev.tidemark.support.build.Nightly;
 import dev.tidemark.support.client.Api;
 import dev.tidemark.support.cluster.LocalCluster;
 import java.io.IOException;
@@ -44,6 +45,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** The Java client and the commands with spread streams on three real nodes. The last case pauses one, and then kills it. */
 @TestMethodOrder(MethodOrderer.OrderAnnotation.class)
+@Nightly
 class SpreadClientIT {
     private static final int SHARDS = 6;
 

@@ -11,6 +11,7 @@ import dev.tidemark.event.id.Position;
 import dev.tidemark.support.ServerProcess;
 import dev.tidemark.support.Signals;
 import dev.tidemark.support.Waiting;
+import dev.tidemark.support.build.Nightly;
 import dev.tidemark.support.build.Smoke;
 import dev.tidemark.support.client.Api;
 import dev.tidemark.support.client.Follower;
@@ -40,6 +41,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Spread streams through the API of three real nodes, which take a paused one for dead only after long. The last case pauses one. */
 @TestMethodOrder(MethodOrderer.OrderAnnotation.class)
+@Nightly
 class SpreadIT {
     private static final int SHARDS = 6;
 

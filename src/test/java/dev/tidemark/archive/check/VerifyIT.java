@@ -13,6 +13,7 @@ import dev.tidemark.support.RollFileBytes;
 import dev.tidemark.support.RunningServer;
 import dev.tidemark.support.ServerProcess;
 import dev.tidemark.support.Waiting;
+import dev.tidemark.support.build.Nightly;
 import dev.tidemark.support.build.Program;
 import dev.tidemark.support.build.Smoke;
 import dev.tidemark.support.client.Api;
@@ -37,6 +38,7 @@ import org.junit.jupiter.api.io.TempDir;
  * chosen with {@code -Dtidemark.verify.events=N}.
  */
 @Tag("R37")
+@Nightly
 class VerifyIT {
     private static final int EVENTS = Integer.getInteger("tidemark.verify.events", 20_000);
     private static final int HOURS = 4;

@@ -7,6 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import dev.tidemark.support.Command;
 import dev.tidemark.support.ServerProcess;
 import dev.tidemark.support.Waiting;
+import dev.tidemark.support.build.Nightly;
 import dev.tidemark.support.client.Api;
 import dev.tidemark.support.client.GroupAt;
 import dev.tidemark.support.client.PlainRedis;
@@ -23,6 +24,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Many streams on a new server whose operator hasn't chosen {@code archive.young_bytes}. Only the times are shortened. */
+@Nightly
 class FleetIT {
     private static final Map<String, String> SETTINGS = Map.of(
             "TIDEMARK_MEMORY_IDLE_AFTER", "1s",

@@ -12,6 +12,7 @@ import dev.tidemark.event.id.Generation;
 import dev.tidemark.support.Command;
 import dev.tidemark.support.ServerProcess;
 import dev.tidemark.support.Waiting;
+import dev.tidemark.support.build.Nightly;
 import dev.tidemark.support.client.Api;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -22,6 +23,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** A shared queue that has had so many files that the numbers of its entries pass the last event id. */
+@Nightly
 class OldQueueIT {
     private static final long ENTRY = Long.getLong("tidemark.entry", EventId.LAST_MS - 2);
 

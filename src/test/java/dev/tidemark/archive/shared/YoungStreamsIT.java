@@ -12,6 +12,7 @@ import dev.tidemark.support.PayloadSearch;
 import dev.tidemark.support.ServerProcess;
 import dev.tidemark.support.Speed;
 import dev.tidemark.support.Waiting;
+import dev.tidemark.support.build.Nightly;
 import dev.tidemark.support.build.Smoke;
 import dev.tidemark.support.client.Api;
 import dev.tidemark.support.client.Follower;
@@ -38,6 +39,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Streams in the shared queue, through the API of real servers. */
+@Nightly
 class YoungStreamsIT {
     private static final Map<String, String> YOUNG = Map.of(
             "TIDEMARK_ARCHIVE_YOUNG_BYTES", "8KiB",

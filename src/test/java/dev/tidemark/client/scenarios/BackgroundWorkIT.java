@@ -18,6 +18,7 @@ import dev.tidemark.client.View;
 import dev.tidemark.client.Worker;
 import dev.tidemark.support.Seed;
 import dev.tidemark.support.Waiting;
+import dev.tidemark.support.build.Nightly;
 import dev.tidemark.support.client.Api;
 import dev.tidemark.support.cluster.LocalCluster;
 import io.vertx.core.json.JsonObject;
@@ -42,6 +43,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Collections and sweeps on three real nodes, of which one is killed again and again. Runs in {@code .ci/long}. */
 @EnabledIfSystemProperty(named = "tidemark.rounds", matches = "\\d+")
+@Nightly
 class BackgroundWorkIT {
     private static final int ROUNDS = Integer.getInteger("tidemark.rounds", 1);
     private static final int SOURCES = Integer.getInteger("tidemark.streams", 1_000);

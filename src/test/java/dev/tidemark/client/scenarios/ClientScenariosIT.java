@@ -7,6 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import dev.tidemark.event.id.EventId;
 import dev.tidemark.event.id.Position;
 import dev.tidemark.support.Waiting;
+import dev.tidemark.support.build.Nightly;
 import io.vertx.core.json.JsonArray;
 import io.vertx.core.json.JsonObject;
 import java.nio.file.Files;
@@ -32,6 +33,7 @@ import org.junit.jupiter.api.function.ThrowingConsumer;
 import org.junit.jupiter.api.io.TempDir;
 
 /** The scenarios that every client must pass. All clients run side by side; {@code -Dtidemark.clients=java,python} picks some. */
+@Nightly
 class ClientScenariosIT {
     private static final String STORED = "\"duplicate\":false";
     private static final String ENVELOPES = "application/vnd.tidemark.events+ndjson";

@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.tidemark.support.Waiting;
+import dev.tidemark.support.build.Nightly;
 import dev.tidemark.support.client.Api;
 import io.vertx.core.json.JsonArray;
 import io.vertx.core.json.JsonObject;
@@ -39,6 +40,7 @@ import org.junit.jupiter.api.io.TempDir;
  * <p>{@code -Dtidemark.cluster=true} runs them on a cluster. With {@code -Dtidemark.release.jar}, the server or some nodes are older.
  * {@code -Dtidemark.rounds} is the number of kills, and {@code -Dtidemark.streams} that of each client's streams.
  */
+@Nightly
 class ManyCallersIT {
     private static final int ROUNDS = Integer.getInteger("tidemark.rounds", 1);
     private static final int STREAMS = Integer.getInteger("tidemark.streams", 60);

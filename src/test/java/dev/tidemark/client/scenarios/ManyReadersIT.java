@@ -3,6 +3,7 @@ package dev.tidemark.client.scenarios;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import dev.tidemark.support.Waiting;
+import dev.tidemark.support.build.Nightly;
 import dev.tidemark.support.client.Api;
 import io.vertx.core.json.Json;
 import io.vertx.core.json.JsonArray;
@@ -20,6 +21,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** The scenarios with tails and subscriptions of many streams that every client must pass. Takes the options of {@link ManyCallersIT}. */
+@Nightly
 class ManyReadersIT {
     private static final int ROUNDS = Integer.getInteger("tidemark.rounds", 1);
     private static final int STREAMS = Integer.getInteger("tidemark.streams", 30);

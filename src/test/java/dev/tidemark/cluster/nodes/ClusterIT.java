@@ -3,6 +3,7 @@ package dev.tidemark.cluster.nodes;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.tidemark.support.Seed;
+import dev.tidemark.support.build.Nightly;
 import dev.tidemark.support.cluster.ClusterRedis;
 import dev.tidemark.support.cluster.NodeNetwork;
 import java.nio.file.Path;
@@ -20,6 +21,7 @@ import org.junit.jupiter.api.io.TempDir;
  * {@code tidemark.rounds}: so many rounds with more kinds of faults, in an order that {@code tidemark.seed} decides, or all with the one
  * that {@code tidemark.fault} names. The pauses are printed as figures, for {@code loadtest/pauses}.
  */
+@Nightly
 class ClusterIT {
     private static final int ROUNDS = Integer.getInteger("tidemark.rounds", 0);
     private static final long SEED = Seed.value();

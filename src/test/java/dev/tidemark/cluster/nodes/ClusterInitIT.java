@@ -9,6 +9,7 @@ import dev.tidemark.event.id.EventId;
 import dev.tidemark.event.id.Position;
 import dev.tidemark.support.ServerProcess;
 import dev.tidemark.support.Waiting;
+import dev.tidemark.support.build.Nightly;
 import dev.tidemark.support.build.TestJvms;
 import dev.tidemark.support.client.Api;
 import dev.tidemark.support.cluster.LocalCluster;
@@ -25,6 +26,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** A real server becomes a real cluster, whose first node hands over streams that nobody has asked for. */
+@Nightly
 class ClusterInitIT {
     private static final List<String> STREAMS = List.of("plain", "striped", "window", "imported", "a/b", "empty");
 

@@ -11,6 +11,7 @@ import dev.tidemark.support.Prometheus;
 import dev.tidemark.support.Signals;
 import dev.tidemark.support.Waiting;
 import dev.tidemark.support.browser.BrowserPage;
+import dev.tidemark.support.build.Nightly;
 import dev.tidemark.support.client.Api;
 import dev.tidemark.support.client.DurableAt;
 import dev.tidemark.support.client.GroupAt;
@@ -35,6 +36,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** An operator's view of three nodes, while faults come and go. The last cases leave a node dead, and then Redis. */
 @TestMethodOrder(MethodOrderer.OrderAnnotation.class)
+@Nightly
 class ClusterStatusIT {
     @TempDir
     static Path dir;

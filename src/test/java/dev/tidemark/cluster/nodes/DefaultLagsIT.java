@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import dev.tidemark.archive.Trees;
 import dev.tidemark.support.ServerProcess;
 import dev.tidemark.support.Waiting;
+import dev.tidemark.support.build.Nightly;
 import dev.tidemark.support.client.Api;
 import dev.tidemark.support.client.GroupAt;
 import dev.tidemark.support.cluster.LocalCluster;
@@ -25,6 +26,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Stops, losses and take-overs of a cluster with the default lags of fold and tier. Short lags would hide that only Redis has something. */
+@Nightly
 class DefaultLagsIT {
     private static final ConditionFactory SOON = Waiting.await().ignoreExceptions();
 

@@ -3,6 +3,7 @@ package dev.tidemark.cluster.nodes;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import dev.tidemark.support.Waiting;
+import dev.tidemark.support.build.Nightly;
 import dev.tidemark.support.build.SkippedTests;
 import dev.tidemark.support.build.TestJvms;
 import dev.tidemark.support.client.Api;
@@ -15,6 +16,7 @@ import java.util.Map;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
+@Nightly
 class Ipv6IT {
     @TempDir
     Path dir;

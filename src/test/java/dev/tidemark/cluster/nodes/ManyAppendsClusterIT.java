@@ -7,6 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import dev.tidemark.support.Sample;
 import dev.tidemark.support.Signals;
 import dev.tidemark.support.Waiting;
+import dev.tidemark.support.build.Nightly;
 import dev.tidemark.support.client.Api;
 import dev.tidemark.support.cluster.LocalCluster;
 import dev.tidemark.support.cluster.NodeProcess;
@@ -30,6 +31,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** {@code POST /v1/events} on three nodes. The last case leaves one dead. More kills: {@code -Dtidemark.rounds=20}. */
 @TestMethodOrder(MethodOrderer.OrderAnnotation.class)
+@Nightly
 class ManyAppendsClusterIT {
     private static final int ROUNDS = Integer.getInteger("tidemark.rounds", 1);
     private static final Ledger LOGS = new Ledger();

@@ -7,6 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import dev.tidemark.archive.Trees;
 import dev.tidemark.support.Command;
 import dev.tidemark.support.Waiting;
+import dev.tidemark.support.build.Nightly;
 import dev.tidemark.support.client.Api;
 import dev.tidemark.support.client.DurableAt;
 import dev.tidemark.support.cluster.LocalCluster;
@@ -25,6 +26,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** "Replace a node" of the manual, for each of three nodes under load. */
 @Timeout(Waiting.TEST_DEADLINE_S)
+@Nightly
 class ReplaceNodesIT {
     @TempDir
     Path dir;

@@ -13,6 +13,7 @@ import dev.tidemark.server.config.Configuration;
 import dev.tidemark.server.config.ConfigurationLoader;
 import dev.tidemark.support.SelfSigned;
 import dev.tidemark.support.Waiting;
+import dev.tidemark.support.build.Nightly;
 import dev.tidemark.support.build.TestJvms;
 import dev.tidemark.support.cluster.LocalCluster;
 import io.vertx.core.json.JsonObject;
@@ -48,6 +49,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Two real nodes in this JVM, with TLS on both ports, tokens and two event loops each. Names that end in "a" and "b" belong to different shards. */
+@Nightly
 class TwoNodesIT {
     private static final int ROUNDS = Integer.getInteger("tidemark.rounds", 1);
 

@@ -9,6 +9,7 @@ import dev.tidemark.archive.Trees;
 import dev.tidemark.server.OfflineRestore;
 import dev.tidemark.support.ServerProcess;
 import dev.tidemark.support.Waiting;
+import dev.tidemark.support.build.Nightly;
 import dev.tidemark.support.client.Api;
 import dev.tidemark.support.cluster.LocalCluster;
 import dev.tidemark.tier.DirectoryStore;
@@ -27,6 +28,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Streams in the shared queues of a cluster's shards. One node runs at a time, so each start is a take-over of all shards. */
+@Nightly
 class YoungClusterIT {
     private static final List<String> NAMES =
             IntStream.range(0, 12).mapToObj(i -> "run-" + i).toList();

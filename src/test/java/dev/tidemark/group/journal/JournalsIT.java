@@ -8,6 +8,7 @@ import dev.tidemark.archive.Trees;
 import dev.tidemark.support.Command;
 import dev.tidemark.support.ServerProcess;
 import dev.tidemark.support.Waiting;
+import dev.tidemark.support.build.Nightly;
 import dev.tidemark.support.client.Api;
 import dev.tidemark.support.client.GroupAt;
 import dev.tidemark.support.cluster.LocalCluster;
@@ -29,6 +30,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** The journals of groups go wherever their streams go: into backups, through the tier, and into a cluster. They never count as streams. */
+@Nightly
 class JournalsIT {
     private static final ConditionFactory SOON = Waiting.await().ignoreException(UncheckedIOException.class);
 

@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.tidemark.support.ServerProcess;
 import dev.tidemark.support.Waiting;
+import dev.tidemark.support.build.Nightly;
 import dev.tidemark.support.client.Api;
 import dev.tidemark.support.client.DurableAt;
 import dev.tidemark.support.client.DurableAt.Reply;
@@ -32,6 +33,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Kills a server, or a stream's owner, under a producer and both kinds of live readers. Each byte comes once. */
 @Timeout(Waiting.TEST_DEADLINE_S)
+@Nightly
 class DurableKillIT {
     private static final String NAME = "killed/a";
     private static final int APPENDS_BETWEEN_KILLS = 30;

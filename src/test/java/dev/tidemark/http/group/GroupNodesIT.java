@@ -7,6 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 
 import dev.tidemark.support.ServerProcess;
 import dev.tidemark.support.Waiting;
+import dev.tidemark.support.build.Nightly;
 import dev.tidemark.support.client.Api;
 import dev.tidemark.support.client.ConsumerSocket;
 import dev.tidemark.support.client.GroupCaller;
@@ -29,6 +30,7 @@ import org.junit.jupiter.api.io.TempDir;
 /** Consumer groups through the node that doesn't own their stream. The last case kills the owner. */
 @Timeout(Waiting.TEST_DEADLINE_S)
 @TestMethodOrder(MethodOrderer.OrderAnnotation.class)
+@Nightly
 class GroupNodesIT {
     @TempDir
     static Path dir;

@@ -19,6 +19,7 @@ import dev.tidemark.resp.RespSocket;
 import dev.tidemark.support.RunningServer;
 import dev.tidemark.support.ServerProcess;
 import dev.tidemark.support.Waiting;
+import dev.tidemark.support.build.Nightly;
 import dev.tidemark.support.build.Smoke;
 import dev.tidemark.support.client.Api;
 import dev.tidemark.support.client.ConsumerSocket;
@@ -43,6 +44,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 
 /** Consumer groups over HTTP and WebSocket, on a single server. */
 @Timeout(Waiting.TEST_DEADLINE_S)
+@Nightly
 class GroupRoutesIT {
     @RegisterExtension
     static final RunningServer SERVER = new RunningServer(Map.of());

@@ -14,6 +14,7 @@ import dev.tidemark.livelog.redis.RedisFacts;
 import dev.tidemark.runtime.Clock;
 import dev.tidemark.support.Imitated;
 import dev.tidemark.support.Signals;
+import dev.tidemark.support.build.Nightly;
 import dev.tidemark.support.build.TestJvms;
 import dev.tidemark.support.client.PlainRedis;
 import io.vertx.core.Vertx;
@@ -31,6 +32,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Our own Redis: there is one on a directory, whatever is killed, and it is the right one. */
+@Nightly
 final class ChildRedisIT {
     private final Vertx vertx = Vertx.vertx();
     private final AtomicInteger restarts = new AtomicInteger();

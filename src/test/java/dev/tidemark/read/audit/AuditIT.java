@@ -9,6 +9,7 @@ import dev.tidemark.event.id.EventId;
 import dev.tidemark.event.id.Position;
 import dev.tidemark.support.ServerProcess;
 import dev.tidemark.support.Waiting;
+import dev.tidemark.support.build.Nightly;
 import dev.tidemark.support.client.Api;
 import dev.tidemark.support.client.PlainRedis;
 import io.vertx.core.json.JsonArray;
@@ -34,6 +35,7 @@ import org.junit.jupiter.api.io.TempDir;
  * like ours, or take a roll file away.
  */
 @Tag("T18")
+@Nightly
 class AuditIT {
     private static final int KILLS = Integer.getInteger("tidemark.rounds", 1);
     private static final String STREAM = "flights/ü";

@@ -10,6 +10,7 @@ import dev.tidemark.support.ServerProcess;
 import dev.tidemark.support.Signals;
 import dev.tidemark.support.Speed;
 import dev.tidemark.support.Waiting;
+import dev.tidemark.support.build.Nightly;
 import dev.tidemark.support.client.Api;
 import dev.tidemark.support.cluster.LocalCluster;
 import io.vertx.core.json.JsonObject;
@@ -34,6 +35,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Take-overs from Redis alone, and a node that stands still. Two nodes share one shard, so the second one gets all streams when the first one is killed. */
+@Nightly
 class InterimIT {
 
     private static final String SHORT = "{\"live_max_events\":2}";

@@ -6,6 +6,7 @@ import dev.tidemark.support.Command;
 import dev.tidemark.support.RunningServer;
 import dev.tidemark.support.ServerProcess;
 import dev.tidemark.support.Waiting;
+import dev.tidemark.support.build.Nightly;
 import dev.tidemark.support.client.Api;
 import dev.tidemark.support.client.GroupAt;
 import dev.tidemark.support.client.PlainRedis;
@@ -20,6 +21,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** A stream has a gap only if it may have lost events. */
+@Nightly
 class FalseGapsIT {
     private static final Map<String, String> YOUNG =
             Map.of("TIDEMARK_ARCHIVE_YOUNG_BYTES", "64KiB", "TIDEMARK_MEMORY_IDLE_AFTER", "1s");
