@@ -23,8 +23,8 @@ jobs:
       fail-fast: false
       matrix:
         # All parts of .ci/long except speed, which needs an idle machine.
-        part: [shard, mutants, seeds, newest-jdk, servers, releases, memory, crashes, young-crashes, cluster, young-cluster,
-               durable-streams, kubernetes, outside, generated, packages]
+        part: [integration, shard, mutants, seeds, loadtest, newest-jdk, servers, releases, memory, crashes, young-crashes,
+               cluster, young-cluster, durable-streams, kubernetes, outside, generated, packages]
     env:
       SEED: ${{ inputs.seed }}
       # The checkout belongs to another user than the container's.

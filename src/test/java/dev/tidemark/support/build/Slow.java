@@ -6,7 +6,7 @@ import java.lang.annotation.RetentionPolicy;
 import java.lang.annotation.Target;
 import org.junit.jupiter.api.Tag;
 
-/** A unit test that runs only with {@code -Pslow}. Integration tests need no such mark. */
+/** A unit test that runs only with {@code -Pslow}, as in {@code .ci/long integration}. Integration tests need no such mark. */
 @Tag("slow")
 @Target({ElementType.TYPE, ElementType.METHOD})
 @Retention(RetentionPolicy.RUNTIME)
