@@ -19,6 +19,8 @@
     <maven.compiler.release>17</maven.compiler.release>
     <project.build.sourceEncoding>UTF-8</project.build.sourceEncoding>
     <vertx.version>5.2.3</vertx.version>
+    <netty.version>4.2.22.Final</netty.version>
+    <jackson.version>2.21.10</jackson.version>
     <awssdk.version>2.59.7</awssdk.version>
     <chronicle-queue.version>2026.4</chronicle-queue.version>
     <zstd-jni.version>1.5.7-28</zstd-jni.version>
@@ -26,8 +28,8 @@
     <embedded-redis.version>0.9.1</embedded-redis.version>
     <oldest-redis.version>1.4.3</oldest-redis.version>
     <picocli.version>4.7.7</picocli.version>
-    <logback.version>1.6.8</logback.version>
-    <netty-tcnative.version>2.0.85.Final</netty-tcnative.version>
+    <logback.version>1.6.10</logback.version>
+    <netty-tcnative.version>2.0.86.Final</netty-tcnative.version>
     <micrometer.version>1.17.2</micrometer.version>
     <axe-core.version>4.6.3</axe-core.version>
     <lit-html.version>3.3.2</lit-html.version>
@@ -67,6 +69,21 @@
 
   <dependencyManagement>
     <dependencies>
+      <!-- These two come first, so that they replace the versions that Vert.x names. -->
+      <dependency>
+        <groupId>io.netty</groupId>
+        <artifactId>netty-bom</artifactId>
+        <version>${netty.version}</version>
+        <type>pom</type>
+        <scope>import</scope>
+      </dependency>
+      <dependency>
+        <groupId>com.fasterxml.jackson</groupId>
+        <artifactId>jackson-bom</artifactId>
+        <version>${jackson.version}</version>
+        <type>pom</type>
+        <scope>import</scope>
+      </dependency>
       <dependency>
         <groupId>io.vertx</groupId>
         <artifactId>vertx-stack-depchain</artifactId>
