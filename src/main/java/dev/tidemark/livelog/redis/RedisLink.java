@@ -259,7 +259,7 @@ public final class RedisLink {
     }
 
     /** Sends a small command that Redis may forbid. Then the answer is null. */
-    Future<@Nullable Response> ask(Request request) {
+    public Future<@Nullable Response> ask(Request request) {
         return send(request)
                 .recover(failure -> failure instanceof LiveLogException told && told.kind() == Kind.REFUSED
                         ? Future.succeededFuture()

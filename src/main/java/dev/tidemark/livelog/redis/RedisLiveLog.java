@@ -129,7 +129,8 @@ public final class RedisLiveLog implements LiveLog {
                     .compose(ours -> {
                         first = new Primary(settings.withAddress(link.address()), clock.monotonicNs());
                         return NeededCommands.warn(facts, link, replicas.areWanted());
-                    });
+                    })
+                    .compose(checked -> DefaultUser.warn(checked, link));
         });
     }
 
