@@ -23,6 +23,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Function;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -40,6 +41,7 @@ final class ChildProcess {
     private static final int LOG_BYTES = 16 << 10;
     private static final int HEAD_BYTES = 64;
     private static final String BIN = "bin";
+    private static final String CONFIGURATION = "redis.conf";
     private static final Path PROC = Path.of("/proc");
 
     private final Vertx vertx;
@@ -85,7 +87,12 @@ final class ChildProcess {
             if (Files.exists(last) && ChildSocket.isPrivate(last.resolveSibling("")) && answers(left.get(), last)) {
                 configure(last, "appendfsync", settings.appendfsync());
                 configure(last, "maxmemory", Long.toString(settings.maxmemory()));
-                return new Running(left.get(), last, true);
+                Running found = new Running(left.get(), last, true);
+                emptyLogs(last);
+                if (isShipped(found)) {
+                    narrow(last);
+                }
+                return found;
             }
             // One that an earlier version of Tidemark left listens on a port, for instance.
             long pid = left.get().pid();
@@ -166,7 +173,7 @@ final class ChildProcess {
         return running.handle()
                 .info()
                 .command()
-                .filter(command -> Path.of(command).startsWith(directory.resolve(BIN)))
+                .filter(command -> RedisBinary.isShipped(Path.of(command)))
                 .isPresent();
     }
 
@@ -194,13 +201,49 @@ final class ChildProcess {
         }
     }
 
+    /** Redis keeps running without this, so a failure is only logged. */
+    private void emptyLogs(Path socket) throws IOException {
+        String failure = sendAll(
+                socket,
+                link -> Future.all(
+                        ChildLimits.emptyLogs().stream().map(link::ask).toList()));
+        if (!failure.isEmpty()) {
+            LOG.warn("The child Redis may keep parts of payloads in its logs of commands: {}", failure);
+        }
+    }
+
+    /** Limits the commands of a bundled Redis that an earlier release has started. Its file notes that, because Redis allows it only once. */
+    private void narrow(Path socket) throws IOException {
+        Path file = directory.resolve(CONFIGURATION);
+        if (Files.exists(file)
+                && Files.readString(file, StandardCharsets.ISO_8859_1).contains("\nuser default ")) {
+            return;
+        }
+        String failure = sendAll(socket, link -> link.send(ChildLimits.narrow()));
+        if (failure.isEmpty()) {
+            Files.write(file, configuration(socket, true));
+        } else {
+            LOG.warn("The commands of the bundled Redis can't be limited until its next start: {}", failure);
+        }
+    }
+
+    /** Sends commands on one connection, and waits as long as for a start. Gives the cause of a failure; empty if there is none. */
+    private String sendAll(Path socket, Function<RedisLink, Future<?>> commands) throws IOException {
+        int ms = settings.startTimeoutMs();
+        RedisSettings patient = RedisSettings.of(RedisAddress.ofSocket(socket)).withTimeouts(ms, ms, ms);
+        return await(RedisLink.once(
+                        vertx, patient, clock, link -> commands.apply(link).map(""))
+                .otherwise(failure -> String.valueOf(failure.getMessage())));
+    }
+
     /** Asks the Redis on a socket, and waits for its answer. */
     private String ask(Path socket, Request question) throws IOException {
+        return await(answer(socket, question));
+    }
+
+    private static String await(Future<String> response) throws IOException {
         try {
-            return answer(socket, question)
-                    .toCompletionStage()
-                    .toCompletableFuture()
-                    .get();
+            return response.toCompletionStage().toCompletableFuture().get();
         } catch (ExecutionException e) {
             throw new IllegalStateException("an answer never fails", e);
         } catch (InterruptedException e) {
@@ -234,7 +277,8 @@ final class ChildProcess {
         }
         Path socket = last == null ? ChildSocket.choose(directory) : last;
         ChildSocket.prepare(socket);
-        Files.write(directory.resolve("redis.conf"), configuration(socket));
+        Files.write(
+                directory.resolve(CONFIGURATION), configuration(socket, RedisBinary.isShipped(binary.executable())));
         new ChildFile(socket.toString(), 0, "").write(directory);
         Path log = directory.resolve("redis.log");
         long logStart = Files.exists(log) ? Files.size(log) : 0;
@@ -250,6 +294,7 @@ final class ChildProcess {
             note(process.toHandle(), socket);
         }
         if (answers(process.toHandle(), socket)) {
+            emptyLogs(socket);
             return new Running(process.toHandle(), socket, false);
         }
         String what = hasEnded(process.toHandle()) ? "ended" : "doesn't answer on " + socket;
@@ -298,12 +343,12 @@ final class ChildProcess {
     private static List<String> command(RedisBinary binary) {
         List<String> command = new ArrayList<>(OperatingSystem.ownSession().orElse(List.of()));
         command.add(binary.executable().toString());
-        command.add("redis.conf");
+        command.add(CONFIGURATION);
         return command;
     }
 
-    private List<String> configuration(Path socket) {
-        return List.of(
+    private List<String> configuration(Path socket, boolean isShipped) {
+        List<String> lines = new ArrayList<>(List.of(
                 "# Written by Tidemark at every start.",
                 "port 0",
                 "unixsocket \"" + socket.toString().replace("\\", "\\\\").replace("\"", "\\\"") + "\"",
@@ -320,7 +365,12 @@ final class ChildProcess {
                 // The events of a rewrite are trimmed a moment later, so compressing them costs more than it saves.
                 "rdbcompression no",
                 "maxmemory " + settings.maxmemory(),
-                "maxmemory-policy noeviction");
+                "maxmemory-policy noeviction",
+                ChildLimits.NO_SLOW_LOG));
+        if (isShipped) {
+            lines.add(ChildLimits.BUNDLED_USER);
+        }
+        return lines;
     }
 
     /** Stops a Redis: shuts it down in order, or ends its process if that takes too long. */

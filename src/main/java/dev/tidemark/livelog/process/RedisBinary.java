@@ -57,6 +57,11 @@ public record RedisBinary(Path executable, String version) {
         return shipped(directory);
     }
 
+    /** True for the file of the Redis from the jar, by whichever path it is reached. */
+    static boolean isShipped(Path executable) {
+        return String.valueOf(executable.getFileName()).startsWith(REDIS + "-" + SHIPPED_VERSION + "-");
+    }
+
     /** True if this is Valkey, which some systems also install under the name of Redis. */
     boolean isValkey() throws IOException {
         return executable.toRealPath().endsWith(VALKEY)

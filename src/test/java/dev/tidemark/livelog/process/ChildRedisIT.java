@@ -118,6 +118,82 @@ final class ChildRedisIT {
         assertFalse(Files.exists(data.resolve("redis/redis.sock")));
     }
 
+    /** The ACL refuses a command before Redis looks at its arguments. */
+    private static void assertNarrowed(ChildRedis child) {
+        for (String command : List.of(
+                "RESTORE k 0 x", "PFADD k", "PFCOUNT k", "ACL SETUSER other", "REPLICAOF no one", "SCRIPT DEBUG no")) {
+            String response = ask(child, command.split(" ")).toString();
+            assertTrue(response.startsWith("[-NOPERM"), command + ": " + response);
+        }
+    }
+
+    private ChildRedis startBundled() {
+        return await(ChildRedis.start(vertx, settings(""), Clock.system(), () -> {}));
+    }
+
+    @Test
+    void theBundledOneRefusesCommandsThatTidemarkDoesNotNeed() {
+        ChildRedis child = startBundled();
+        assertNarrowed(child);
+        await(child.stop());
+    }
+
+    @Test
+    void itsLogsOfCommandsKeepNoPayload() {
+        ChildRedis child = start();
+        assertEquals(List.of("slowlog-log-slower-than", "-1"), ask(child, "CONFIG", "GET", "slowlog-log-slower-than"));
+        ask(child, "SET", "large", "secret".repeat(200_000));
+        assertNotLogged(child, "secret");
+        await(child.stop());
+    }
+
+    private static void assertNotLogged(ChildRedis child, String payload) {
+        assertEquals(List.of("0"), ask(child, "SLOWLOG", "LEN"));
+        assertFalse(ask(child, "COMMANDLOG", "GET", "-1", "large-request")
+                .toString()
+                .contains(payload));
+    }
+
+    @Test
+    void theLogsOfOneThatIsFoundRunningAreEmptiedAndTurnedOff() {
+        ChildRedis left = leftBehind();
+        ask(left, "CONFIG", "SET", "slowlog-log-slower-than", "0");
+        ask(left, "CONFIG", "SET", "commandlog-request-larger-than", "0");
+        ask(left, "SET", "kept", "secret");
+        assertTrue(ask(left, "SLOWLOG", "GET").contains("secret"));
+        ChildRedis found = start();
+        assertTrue(found.reused());
+        ask(found, "SET", "kept", "secret");
+        assertNotLogged(found, "secret");
+        await(found.stop());
+    }
+
+    @Test
+    void aBundledOneThatAnEarlierReleaseLeftRunningIsNarrowedOnce() throws IOException {
+        await(startBundled().stop());
+        Path directory = data.resolve("redis");
+        Path configuration = directory.resolve("redis.conf");
+        Files.write(
+                configuration,
+                Files.readAllLines(configuration).stream()
+                        .filter(line -> !line.startsWith("user "))
+                        .toList());
+        Process left = new ProcessBuilder(
+                        RedisBinary.find("", directory.resolve("bin"))
+                                .executable()
+                                .toString(),
+                        "redis.conf")
+                .directory(directory.toFile())
+                .start();
+        await().until(() -> Files.exists(directory.resolve("redis.sock")));
+        leftBehind();
+        ChildRedis found = startBundled();
+        assertEquals(left.pid(), found.pid());
+        assertEquals(List.of(), ask(found, "ACL", "LOG"));
+        assertNarrowed(found);
+        await(found.stop());
+    }
+
     @Test
     void itIsASessionOfItsOwnSoThatCtrlCDoesNotReachIt() throws IOException {
         ChildRedis child = start();
