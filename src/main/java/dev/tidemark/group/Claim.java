@@ -17,6 +17,7 @@ import org.jspecify.annotations.Nullable;
  * @param deliveries the count that the events get instead; null for none
  * @param givenMs the time of delivery that the events get, Unix milliseconds; null, or a later one, for now
  * @param position raises the group's position to this; null for none
+ * @param dropsBlanks true to report pending blanks as gone, idle or not. They count as acknowledged, but stay pending with {@link Kind#OWN}
  */
 public record Claim(
         Kind kind,
@@ -29,7 +30,24 @@ public record Claim(
         boolean counts,
         @Nullable Long deliveries,
         @Nullable Long givenMs,
-        @Nullable Position position) {
+        @Nullable Position position,
+        boolean dropsBlanks) {
+
+    /** A claim that hands out blanks like other events. */
+    public Claim(
+            Kind kind,
+            String consumer,
+            List<Position> ids,
+            Position from,
+            int max,
+            long bytesMax,
+            long idleMsMin,
+            boolean counts,
+            @Nullable Long deliveries,
+            @Nullable Long givenMs,
+            @Nullable Position position) {
+        this(kind, consumer, ids, from, max, bytesMax, idleMsMin, counts, deliveries, givenMs, position, false);
+    }
 
     /** The events that are claimed. */
     public enum Kind {

@@ -7,11 +7,15 @@ import dev.tidemark.event.id.Position;
 import dev.tidemark.event.settings.Units;
 import dev.tidemark.group.Claim;
 import dev.tidemark.group.Claimed;
+import dev.tidemark.group.Settle;
 import dev.tidemark.group.journal.Mark;
 import dev.tidemark.runtime.Lease;
 import io.vertx.core.Future;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.stream.Stream;
 
 /** Runs one {@link Claim}. The events are read first; then the claim is decided again, from the state of that moment. One event loop. */
 final class Claims {
@@ -26,6 +30,9 @@ final class Claims {
     /** The first pending event that wasn't looked at. */
     private Position next = Position.ZERO;
 
+    /** The blanks that the claim drops although they aren't idle. */
+    private Set<Position> freshBlanks = Set.of();
+
     Claims(Ledger ledger, Group group, Verbs verbs, Claim claim) {
         this.ledger = ledger;
         this.group = group;
@@ -39,14 +46,41 @@ final class Claims {
         if (claim.kind() == Claim.Kind.OWN) {
             var unused = verbs.meet(claim.consumer());
         }
+        List<Position> fresh = freshOnTheWay();
+        return fresh.isEmpty()
+                ? read(handed)
+                : Fetch.blanksAmong(ledger, fresh).compose(blanks -> {
+                    freshBlanks = blanks;
+                    return ledger.has(group) ? read(handed) : absent();
+                });
+    }
+
+    private Future<Claimed> read(Lease handed) {
         List<Position> ids = candidates();
         return ledger.withPage(0, false, room -> Fetch.of(ledger, ids, claim.bytesMax(), room))
-                .compose(found -> ledger.has(group)
-                        ? ledger.answer(decide(ids, found, handed))
-                        : ledger.journal
-                                .stored()
-                                .compose(stored ->
-                                        Future.failedFuture(ledger.id(group).absent())));
+                .compose(found -> ledger.has(group) ? ledger.answer(decide(ids, found, handed)) : absent());
+    }
+
+    private Future<Claimed> absent() {
+        return ledger.journal
+                .stored()
+                .compose(stored -> Future.failedFuture(ledger.id(group).absent()));
+    }
+
+    /** The pending events that the claim may look at, and would pass unless they are blanks. */
+    private List<Position> freshOnTheWay() {
+        if (!claim.dropsBlanks() || claim.kind() == Claim.Kind.OWN || ledger.source.erasures() == 0) {
+            return List.of();
+        }
+        Stream<Position> ids = isListed()
+                ? claim.ids().stream()
+                : group.pending.tailMap(claim.from(), true).keySet().stream().limit((long) LOOKS_EACH * claim.max());
+        return ids.filter(id -> mayDrop(id) && !qualifies(id)).toList();
+    }
+
+    private boolean mayDrop(Position blank) {
+        Kept kept = group.pending.get(blank);
+        return kept != null && (claim.kind() == Claim.Kind.OWN ? qualifies(kept) : group.mayHand(kept));
     }
 
     private boolean isListed() {
@@ -71,10 +105,11 @@ final class Claims {
                 next = id;
                 break;
             }
-            if (!qualifies(id)) {
+            boolean isBlank = freshBlanks.contains(id);
+            if (!isBlank && !qualifies(id)) {
                 continue;
             }
-            Kept limited = isLimited() ? group.pending.get(id) : null;
+            Kept limited = isLimited() && !isBlank ? group.pending.get(id) : null;
             boolean alone = limited != null && group.goesAlone(limited);
             if (limited != null && group.isUsedUp(limited)) {
                 usedUp.add(limited);
@@ -119,9 +154,12 @@ final class Claims {
         Long wantedMs = claim.givenMs();
         long givenMs = wantedMs == null || wantedMs < 0 ? wallMs : Math.min(wantedMs, wallMs);
         List<Slice> events = new ArrayList<>();
+        Set<Position> blanks = new TreeSet<>();
         for (Position id : ids) {
             Slice event = found.events.get(id);
-            if (event != null && qualifies(id)) {
+            if (event != null && claim.dropsBlanks() && Feed.isBlank(event, 0)) {
+                blanks.add(id);
+            } else if (event != null && qualifies(id)) {
                 hand(id, givenMs);
                 events.add(event);
             } else if (event == null && !found.gone.containsKey(id)) {
@@ -132,7 +170,19 @@ final class Claims {
                 ? found.gone.keySet().stream().filter(this::qualifies).toList()
                 : verbs.miss(found.gone.keySet());
         handed.hold(Pinned.bytes(events));
-        return new Claimed(events, gone, next);
+        return new Claimed(
+                events,
+                Stream.concat(gone.stream(), drop(blanks).stream()).sorted().toList(),
+                next);
+    }
+
+    /** An erased event is no loss, so it counts as acknowledged, as in a take. Gives the ids that the claim reports. */
+    private List<Position> drop(Set<Position> blanks) {
+        List<Position> ids = blanks.stream().filter(this::mayDrop).toList();
+        if (!ids.isEmpty() && claim.kind() != Claim.Kind.OWN) {
+            var unused = verbs.settle(Settle.of(Settle.Verb.ACK, claim.consumer(), ids));
+        }
+        return ids;
     }
 
     private void hand(Position id, long givenMs) {

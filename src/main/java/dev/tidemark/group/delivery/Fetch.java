@@ -36,6 +36,9 @@ final class Fetch {
     /** The ids that the stream doesn't have, with the reason. */
     final NavigableMap<Position, Gap.Reason> gone = new TreeMap<>();
 
+    /** The ids of the blanks that were found, also if no events are kept. */
+    private final Set<Position> blanks = new TreeSet<>();
+
     private final Source source;
     private final EventLoop loop;
     private final NavigableSet<Position> wanted;
@@ -78,6 +81,11 @@ final class Fetch {
         return new Fetch(ledger, ids, Long.MAX_VALUE, null).run().map(found -> found.gone.keySet());
     }
 
+    /** Those of the ids whose events are erased. */
+    static Future<Set<Position>> blanksAmong(Ledger ledger, Collection<Position> ids) {
+        return new Fetch(ledger, ids, Long.MAX_VALUE, null).run().map(found -> found.blanks);
+    }
+
     private Future<Fetch> run() {
         seek();
         return done.future();
@@ -85,6 +93,7 @@ final class Fetch {
 
     /** Keeps events, but not the rest of their page. */
     private void keep(List<Slice> found) {
+        found.stream().filter(event -> Feed.isBlank(event, 0)).forEach(blank -> blanks.add(blank.first()));
         if (room != null) {
             List<Slice> kept = Pinned.compact(found);
             kept.forEach(event -> events.put(event.first(), event));
