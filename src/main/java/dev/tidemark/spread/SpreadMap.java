@@ -1,5 +1,7 @@
 package dev.tidemark.spread;
 
+import dev.tidemark.catalog.StreamRecord;
+import dev.tidemark.event.id.Position;
 import dev.tidemark.event.id.Problem;
 import dev.tidemark.event.id.StreamName;
 import dev.tidemark.event.settings.Membership;
@@ -10,11 +12,15 @@ import io.vertx.core.Future;
 import io.vertx.core.Promise;
 import java.util.List;
 import java.util.Map;
+import java.util.NavigableSet;
 import java.util.Objects;
+import java.util.Optional;
+import java.util.TreeSet;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Function;
 import java.util.function.IntFunction;
 import java.util.function.Supplier;
+import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
@@ -98,6 +104,22 @@ public final class SpreadMap {
 
     public void forget(StreamName name) {
         hints.remove(name);
+    }
+
+    /** The ids of the events that were erased one by one in any stream, from the records of all its members. Empty if there is no such stream. */
+    public Future<NavigableSet<Position>> blanks(StreamName name) {
+        return ports.record(shardOf(name, 0), name).compose(head -> {
+            int members = head.map(Spread::of).map(Spread::members).orElse(1);
+            List<Future<Optional<StreamRecord>>> records = IntStream.range(0, members)
+                    .mapToObj(member ->
+                            member == 0 ? Future.succeededFuture(head) : ports.record(shardOf(name, member), name))
+                    .toList();
+            return Future.all(records)
+                    .map(all -> records.stream()
+                            .flatMap(record -> record.result().stream())
+                            .flatMap(record -> record.erasure().singles().keySet().stream())
+                            .collect(Collectors.<Position, NavigableSet<Position>>toCollection(TreeSet::new)));
+        });
     }
 
     /** Has a member looked for that another node has missed here. It may be lost, and is then made anew. */
