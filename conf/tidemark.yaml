@@ -70,6 +70,14 @@ resp:
   #   ignore    report success, and keep the stream
   #   apply     set or clear expire_after, which deletes a stream with its whole archive
   expire: refuse
+  # XDEL, if write is true.
+  #   refuse    an error, as for an unknown command
+  #   ignore    report success, and keep the entries
+  xdel: refuse
+  # An event that was erased by its id.
+  #   blank     an entry with the fields data and type
+  #   skip      no entry, as in Redis after XDEL; for frameworks
+  erased: blank
   # Without COUNT, XREAD returns at most so many entries of a stream, and XRANGE and XREVRANGE fail above. 1 to 100000000.
   entries_max: 100000
   # The result of a read that begins at a gap.

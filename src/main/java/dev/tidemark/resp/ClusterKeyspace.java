@@ -12,9 +12,13 @@ import dev.tidemark.read.Waker;
 import dev.tidemark.resp.command.Keyspace;
 import io.vertx.core.Future;
 import java.security.SecureRandom;
+import java.util.NavigableSet;
+import java.util.function.Function;
 
-/** The streams of a cluster. Learns everything by reads, so a stream may be on any node, or spread over several. */
-public record ClusterKeyspace(Reads reads, StreamNames names) implements Keyspace {
+/** The streams of a cluster. Learns everything by calls to shards, so a stream may be on any node, or spread over several. */
+public record ClusterKeyspace(
+        Reads reads, StreamNames names, Function<StreamName, Future<NavigableSet<Position>>> blanksOf)
+        implements Keyspace {
     private static final SubscribeRequest FROM_NOW =
             new SubscribeRequest("latest", -1, View.SEALED, false, SubscribeRequest.Slow.SKIP);
 
@@ -39,6 +43,11 @@ public record ClusterKeyspace(Reads reads, StreamNames names) implements Keyspac
     @Override
     public Future<Long> added(StreamName name) {
         return reads.seam(name).map(Seam::appended);
+    }
+
+    @Override
+    public Future<NavigableSet<Position>> blanks(StreamName name) {
+        return blanksOf.apply(name);
     }
 
     @Override

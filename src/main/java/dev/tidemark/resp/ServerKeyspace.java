@@ -1,5 +1,6 @@
 package dev.tidemark.resp;
 
+import dev.tidemark.event.Erasure;
 import dev.tidemark.event.id.Position;
 import dev.tidemark.event.id.Problem;
 import dev.tidemark.event.id.StreamName;
@@ -10,6 +11,7 @@ import dev.tidemark.stream.StreamSnapshot;
 import dev.tidemark.stream.Streams;
 import io.vertx.core.Future;
 import java.util.List;
+import java.util.NavigableSet;
 import org.jspecify.annotations.Nullable;
 
 /** The streams of a single server. Answers from their snapshots, without a read. */
@@ -73,6 +75,13 @@ public final class ServerKeyspace implements Keyspace, StreamNames {
         return stream == null
                 ? Future.failedFuture(Problem.noStream(name))
                 : Future.succeededFuture(stream.snapshot().lastOrdinal());
+    }
+
+    @Override
+    public Future<NavigableSet<Position>> blanks(StreamName name) {
+        LiveStream stream = find(name);
+        return Future.succeededFuture(
+                (stream == null ? Erasure.NONE : stream.erasure()).singles().navigableKeySet());
     }
 
     @Override

@@ -23,6 +23,7 @@ import io.vertx.core.Vertx;
 import io.vertx.core.net.HostAndPort;
 import java.io.IOException;
 import java.util.List;
+import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -124,7 +125,10 @@ final class NodeListeners implements ClusterNode.Listeners {
     }
 
     private Future<Void> openResp(ClusterNode.Parts parts, RespOptions options) {
-        Keyspace keyspace = new ClusterKeyspace(parts.backend().reads().asStored(), parts.names());
+        Keyspace keyspace = new ClusterKeyspace(
+                parts.backend().reads().asStored(),
+                parts.names(),
+                Objects.requireNonNull(parts.backend().spreading()).map()::blanks);
         return edges.deployResp(
                         configuration.get(ConfigurationKey.KEEPERS), parts.backend(), parts.writes(), keyspace, options)
                 .recover(failure -> taken(options.host(), options.port(), "--resp-port", failure));

@@ -55,7 +55,14 @@ class ClusterRespIT {
 
     @BeforeAll
     static void start() throws Exception {
-        cluster = LocalCluster.of(dir, 2).with(Map.of("TIDEMARK_RESP_WRITE", "true", "TIDEMARK_RESP_EXPIRE", "apply"));
+        cluster = LocalCluster.of(dir, 2)
+                .with(Map.of(
+                        "TIDEMARK_RESP_WRITE",
+                        "true",
+                        "TIDEMARK_RESP_EXPIRE",
+                        "apply",
+                        "TIDEMARK_RESP_ERASED",
+                        "skip"));
         for (String name : List.of("first", "second")) {
             int port = TestJvms.freePort();
             PORTS.add(port);
@@ -109,6 +116,43 @@ class ClusterRespIT {
     private static void awaitBlocked(int port, int clients) throws IOException {
         try (RespSocket other = new RespSocket(port)) {
             Waiting.await().until(() -> other.ask("INFO", "clients").contains("blocked_clients:" + clients + "\r"));
+        }
+    }
+
+    @Test
+    @Order(1)
+    void eachNodeSkipsErasedEventsOfEveryMember() throws Exception {
+        assertEquals(201, api().put("erased-spread", "{\"spread\":2}").status());
+        for (String stream : List.of("erased-a", "erased-b", "erased-spread")) {
+            for (int n = 0; n < 8; n++) {
+                append(stream, n, n + 1);
+            }
+            try (RespSocket first = new RespSocket(PORTS.get(0));
+                    RespSocket second = new RespSocket(PORTS.get(1))) {
+                List<String> ids = RespSocket.ids(first.line("XRANGE " + stream + " - +"));
+                first.line("XGROUP CREATE " + stream + " g 0");
+                first.line("XREADGROUP GROUP g a COUNT 2 STREAMS " + stream + " >");
+                for (int n : List.of(0, 1, 3, 4, 5, 7)) {
+                    RespErasedIT.erase(api(), stream, ids.get(n));
+                }
+                for (RespSocket client : List.of(first, second)) {
+                    assertEquals(":2\r\n", client.line("XLEN " + stream));
+                    assertEquals(
+                            List.of(ids.get(2), ids.get(6)),
+                            RespSocket.ids(client.line("XREAD COUNT 2 STREAMS " + stream + " 0")));
+                    assertEquals(
+                            List.of(ids.get(6)), RespSocket.ids(client.line("XREVRANGE " + stream + " + - COUNT 1")));
+                    assertTrue(client.line("XINFO GROUPS " + stream).endsWith("lag\r\n:2\r\n"));
+                    assertTrue(client.line("XREADGROUP GROUP g a STREAMS " + stream + " 0")
+                            .endsWith(ids.get(1) + "\r\n*-1\r\n"));
+                }
+                assertEquals(
+                        "*3\r\n$3\r\n0-0\r\n*0\r\n" + RespSocket.request(ids.get(0), ids.get(1)),
+                        second.line("XAUTOCLAIM " + stream + " g b 3600000 0"));
+                assertTrue(first.line("XPENDING " + stream + " g").startsWith("*4\r\n:0\r\n"));
+                assertEquals(":1\r\n", first.line("DEL " + stream));
+                assertEquals(":0\r\n", second.line("XLEN " + stream));
+            }
         }
     }
 

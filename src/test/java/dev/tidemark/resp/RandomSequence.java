@@ -7,11 +7,13 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Random;
 import java.util.SplittableRandom;
+import java.util.function.BiConsumer;
 import java.util.function.Supplier;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
 /**
  * A seeded sequence of commands that write and consume, wrong ones included. Each step goes to Tidemark as a pipeline, and then to a Redis 7.0,
@@ -30,6 +32,9 @@ final class RandomSequence {
     private static final Pattern ID = Pattern.compile("\\$\\d+\r\n(\\d{13}-\\d+)\r\n");
     private static final Pattern PLACE = Pattern.compile("(?<=entries-read\r\n|lag\r\n)[^\r]+");
 
+    private static final Pattern GROUP_PLACE = Pattern.compile(
+            "last-delivered-id\r\n\\$\\d+\r\n(\\S+)\r\n\\S+\r\nentries-read\r\n\\S+\r\n\\S+\r\nlag\r\n(\\S+)");
+
     private final Random random;
     private final RespSocket ours;
     private final RespSocket theirs;
@@ -41,6 +46,9 @@ final class RandomSequence {
     private boolean redisCounts = true;
 
     private int commands;
+
+    /** Erases the event of a key and an id in Tidemark; null for a sequence without erasures. */
+    private @Nullable BiConsumer<String, String> eraser;
 
     /** A busy machine has made the server's Redis late. Nobody knows the state after that, so the sequence must begin again. */
     static final class Disturbed extends IOException {
@@ -60,6 +68,12 @@ final class RandomSequence {
         trace = new StringBuilder("seed " + seed);
     }
 
+    /** Adds erasures, for which Redis gets {@code XDEL}, and more reads. */
+    RandomSequence erasingWith(BiConsumer<String, String> erase) {
+        eraser = erase;
+        return this;
+    }
+
     /** Gives the number of commands that were compared. */
     int run() throws IOException {
         String protocol = pick("2", "3");
@@ -68,10 +82,41 @@ final class RandomSequence {
         step(List.of(words("XGROUP CREATE", keys.get(0), "g", pick("0", "$"), "MKSTREAM")));
         for (int i = 0; i < STEPS; i++) {
             step(one(12) ? transaction() : some(one(3) ? 4 : 1, this::command));
+            if (eraser != null) {
+                eraseAndRead(eraser);
+            }
         }
         step(keys.stream().map(key -> words("XINFO STREAM", key, "FULL")).toList());
         step(List.of(words("DEL", keys.get(0), keys.get(1))));
         return commands;
+    }
+
+    private void eraseAndRead(BiConsumer<String, String> erase) throws IOException {
+        String key = key();
+        step(some(3, () -> add(key, false)));
+        if (one(2)) {
+            step(List.of(words("XREADGROUP GROUP g", consumer(), "COUNT", pick("1", "2", "10"), "STREAMS", key, ">")));
+        }
+        List<String> left = RespSocket.ids(theirs.ask("XRANGE", key, "-", "+"));
+        int from = one(3) ? left.size() - 1 : random.nextInt(left.size());
+        for (String id : left.subList(from, Math.min(left.size(), from + random.nextInt(one(5) ? 8 : 3)))) {
+            erase.accept(key, id);
+            theirs.ask("XDEL", key, id);
+            trace.append("\nXDEL ").append(key).append(' ').append(id);
+        }
+        step(some(4, this::look));
+    }
+
+    private List<String> look() {
+        return switch (random.nextInt(8)) {
+            case 0 -> words("XRANGE", key(), bound("-"), bound("+"), "COUNT", count());
+            case 1 -> words("XREVRANGE", key(), bound("+"), bound("-"), "COUNT", count());
+            case 2 -> words("XREAD COUNT", count(), "STREAMS", key(), key(), id(), id());
+            case 3 -> words("XREAD BLOCK 1 STREAMS", key(), one(2) ? id() : ids.get(Math.max(0, ids.size() - 2)));
+            case 4 -> words("XREADGROUP GROUP g", consumer(), "COUNT", count(), "STREAMS", key(), one(2) ? "0" : id());
+            case 5 -> claim();
+            default -> view();
+        };
     }
 
     // ---- comparing
@@ -106,9 +151,11 @@ final class RandomSequence {
 
     private void compare(List<String> words, String expected, String actual) throws IOException {
         redisCounts &= !words.contains("LASTID") && !words.contains("ENTRIESREAD");
+        boolean hasPlaces = eraser != null && words.get(0).equals("XINFO");
         assertEquals(
-                withoutTimes(words, withKnownPlaces(expected, expected)),
-                withoutTimes(words, withKnownPlaces(actual, expected)),
+                withoutTimes(
+                        words, hasPlaces ? withWorkLeft(words, expected, true) : withKnownPlaces(expected, expected)),
+                withoutTimes(words, hasPlaces ? withWorkLeft(words, actual, false) : withKnownPlaces(actual, expected)),
                 () -> trace + "\nat " + words);
         if (words.get(0).equals("XREADGROUP") && !expected.startsWith("-")) {
             // Redis 7.0 adds a consumer only with its first entry.
@@ -117,6 +164,21 @@ final class RandomSequence {
                 theirs.ask("XGROUP", "CREATECONSUMER", key, words.get(2), words.get(3));
             }
         }
+    }
+
+    /**
+     * Describes each group's place by the entries that Redis has after it, because Tidemark's groups pass blanks. Redis's own counts are
+     * unknown or wrong after {@code XDEL}, so its lag is replaced by the number of these entries.
+     */
+    private String withWorkLeft(List<String> words, String reply, boolean isOfRedis) throws IOException {
+        Matcher place = GROUP_PLACE.matcher(reply);
+        StringBuilder described = new StringBuilder();
+        while (place.find()) {
+            List<String> left = RespSocket.ids(theirs.ask("XRANGE", words.get(2), "(" + place.group(1), "+"));
+            place.appendReplacement(
+                    described, "before " + left + ", lag " + (isOfRedis ? ":" + left.size() : place.group(2)));
+        }
+        return place.appendTail(described).toString();
     }
 
     /** Leaves out {@code entries-read} and {@code lag} where Redis doesn't know them. */

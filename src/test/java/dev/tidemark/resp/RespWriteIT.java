@@ -208,7 +208,9 @@ class RespWriteIT {
         add("kept", 0, 5);
         client.line("XADD kept MAXLEN 1 * n 5");
         assertEquals(":0\r\n", client.line("XTRIM kept MAXLEN 0"));
-        assertHas("never erases single entries", client.line("XDEL kept 1-1"));
+        for (String advice : List.of("-ERR unknown command", "'tidemark erase'", "event_max_age", "resp.xdel")) {
+            assertHas(advice, client.line("XDEL kept 1-1"));
+        }
         assertHas("archive_max_age", client.line("EXPIRE kept 1"));
         assertHas("XADD with *", client.line("XSETID kept 1-1"));
         assertHas("append to a stream with XADD", client.line("PUBLISH kept x"));

@@ -27,10 +27,12 @@ final class ClaimCommands {
     private static final long AUTO_COUNT_MAX = Long.MAX_VALUE / 16;
 
     private final Groups groups;
+    private final Entries entries;
     private final long bytesMax;
     private final Clock clock;
 
-    ClaimCommands(Writing writing, Clock clock) {
+    ClaimCommands(Writing writing, Entries entries, Clock clock) {
+        this.entries = entries;
         groups = writing.groups();
         bytesMax = writing.limits().pageBytesMax();
         this.clock = clock;
@@ -47,7 +49,7 @@ final class ClaimCommands {
                         // LASTID moves the group.
                         answer.client.must(Right.MANAGE, id.stream());
                     }
-                    return groups.claim(id, claim);
+                    return groups.claim(id, claim).map(entries::shown);
                 })),
                 claimed ->
                         events(new LongReply(answer), claimed, listed.justIds).write());
@@ -91,7 +93,8 @@ final class ClaimCommands {
                     !justIds,
                     deliveries,
                     givenMs,
-                    position);
+                    position,
+                    entries.skipsBlanks());
         }
 
         /** Takes an option, and gives the number of its words. */
@@ -149,19 +152,21 @@ final class ClaimCommands {
         Future<Claimed> claim = group.parseAndCall(id -> {
             String consumer = GroupCommands.consumer(request, CONSUMER);
             return groups.claim(
-                    id,
-                    new Claim(
-                            Claim.Kind.ANY,
-                            consumer,
-                            List.of(),
-                            from,
-                            max,
-                            bytesMax,
-                            idleMsMin,
-                            !justIds,
-                            null,
-                            null,
-                            null));
+                            id,
+                            new Claim(
+                                    Claim.Kind.ANY,
+                                    consumer,
+                                    List.of(),
+                                    from,
+                                    max,
+                                    bytesMax,
+                                    idleMsMin,
+                                    !justIds,
+                                    null,
+                                    null,
+                                    null,
+                                    entries.skipsBlanks()))
+                    .map(entries::shown);
         });
         return answer.then(group.orNoGroup(claim), claimed -> {
             LongReply reply = new LongReply(answer).add(out -> out.array(3).id(claimed.next()));

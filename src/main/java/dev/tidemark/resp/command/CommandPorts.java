@@ -71,12 +71,16 @@ public record CommandPorts(
                 Problem.isNotFound(failure) ? Future.succeededFuture(instead) : Future.failedFuture(failure));
     }
 
+    Entries entries() {
+        return new Entries(reads, keyspace, options.skipsBlanks());
+    }
+
     EntryRange.Rules rules() {
-        return new EntryRange.Rules(reads, options.entriesMax(), options.onGap() == CommandOptions.OnGap.CONTINUE);
+        return new EntryRange.Rules(entries(), options.entriesMax(), options.onGap() == CommandOptions.OnGap.CONTINUE);
     }
 
     /** The rules for a reply that is only about the entries that are there. */
     EntryRange.Rules passingGaps() {
-        return new EntryRange.Rules(reads, options.entriesMax(), true);
+        return new EntryRange.Rules(entries(), options.entriesMax(), true);
     }
 }

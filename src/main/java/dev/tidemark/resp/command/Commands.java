@@ -39,8 +39,17 @@ public final class Commands {
         options = ports.options();
         GroupViews views = null;
         if (writing != null) {
-            views = new GroupViews(writing.groups(), ports.reads(), ports.clock());
+            views = new GroupViews(writing.groups(), ports.entries(), ports.clock());
             WriteCommands.of(ports, writing, views).forEach(this::add);
+            if (options.ignoresXdel()) {
+                add(Command.of(
+                        "xdel",
+                        -3,
+                        "stream",
+                        "Counts entries, and keeps them.",
+                        Keys.ONE,
+                        answer -> IgnoredDeletion.run(answer, ports)));
+            }
             new ExpireCommands(ports, writing.writes()).all().forEach(this::add);
         }
         connectionCommands();

@@ -34,7 +34,7 @@ final class EntryRange {
      * @param entriesMax most entries of a range without COUNT
      * @param passesGaps true to pass gaps silently, as Redis does
      */
-    record Rules(Reads reads, long entriesMax, boolean passesGaps) {}
+    record Rules(Entries entries, long entriesMax, boolean passesGaps) {}
 
     /** The events that the ranges of one answer keep. */
     static final class Kept {
@@ -80,9 +80,9 @@ final class EntryRange {
         return (isEmpty() ? Position.ZERO : pages.get(0).get(0).first()).entryId();
     }
 
-    /** Id of the last entry; {@code 0-0} if there is none. */
-    String lastId() {
-        return (last == null ? Position.ZERO : last).entryId();
+    /** Position of the last entry; zero if there is none. */
+    Position last() {
+        return last == null ? Position.ZERO : last;
     }
 
     // ---- counting
@@ -90,7 +90,7 @@ final class EntryRange {
     /** Counts the entries; a stream that doesn't exist has none. Fails if there can't be an answer that is whole. */
     Future<EntryRange> counted() {
         Promise<EntryRange> counted = Promise.promise();
-        answer.on(rules.reads.scan(name, range), counted, scan -> count(scan, counted));
+        answer.on(rules.entries.scan(name, range), counted, scan -> count(scan, counted));
         return counted.future()
                 .recover(failure -> isEmpty() && Problem.isNotFound(failure)
                         ? Future.succeededFuture(this)
@@ -202,7 +202,7 @@ final class EntryRange {
         if (written == count) {
             done.complete();
         } else {
-            answer.on(rules.reads.scan(name, rest()), done, scan -> writeRest(scan, done));
+            answer.on(rules.entries.scan(name, rest()), done, scan -> writeRest(scan, done));
         }
     }
 

@@ -56,7 +56,7 @@ final class GroupKey {
      * @param max most entries of each key
      * @param claimMs see {@link ReadOptions#claimMs}
      */
-    record Reader(String consumer, int max, Take.Mode mode, long claimMs) {}
+    record Reader(String consumer, int max, Take.Mode mode, long claimMs, Entries entries) {}
 
     GroupKey(byte[] name, NamedGroup group, Groups groups, Reader reader, @Nullable Position after) {
         this.name = name;
@@ -158,12 +158,15 @@ final class GroupKey {
                 true,
                 null,
                 null,
-                null);
-        return group.call(named -> groups.claim(named, own)).map(claimed -> {
-            events = claimed.events();
-            gone = claimed.gone();
-            return false;
-        });
+                null,
+                reader.entries.skipsBlanks());
+        return group.call(named -> groups.claim(named, own))
+                .map(reader.entries::shown)
+                .map(claimed -> {
+                    events = claimed.events();
+                    gone = claimed.gone();
+                    return false;
+                });
     }
 
     /** Waits without taking anything. Gives true if there may be something to take. */

@@ -1,5 +1,6 @@
 package dev.tidemark.resp.command;
 
+import dev.tidemark.event.Finish;
 import dev.tidemark.event.chunk.Slice;
 import dev.tidemark.event.id.Position;
 import dev.tidemark.event.id.Problem;
@@ -31,15 +32,15 @@ record GroupLag(@Nullable Long read, @Nullable Long lag) {
     }
 
     /** Gives the lags of some groups in their order. Only one sample is on the heap at a time. */
-    static Future<List<GroupLag>> ofAll(Answer answer, Reads reads, List<GroupInfo> groups) {
+    static Future<List<GroupLag>> ofAll(Answer answer, Entries entries, List<GroupInfo> groups) {
         Promise<List<GroupLag>> done = Promise.promise();
         answer.keeps(GROUP_BYTES * groups.size());
-        next(answer, reads, groups, new ArrayList<>(), done);
+        next(answer, entries, groups, new ArrayList<>(), done);
         return done.future();
     }
 
     private static void next(
-            Answer answer, Reads reads, List<GroupInfo> groups, List<GroupLag> lags, Promise<List<GroupLag>> done) {
+            Answer answer, Entries entries, List<GroupInfo> groups, List<GroupLag> lags, Promise<List<GroupLag>> done) {
         if (lags.size() == groups.size()) {
             done.complete(lags);
             return;
@@ -49,9 +50,9 @@ record GroupLag(@Nullable Long read, @Nullable Long lag) {
         while (!standsAlike(groups.get(same), group)) {
             same++;
         }
-        answer.on(same < lags.size() ? Future.succeededFuture(lags.get(same)) : of(reads, group), done, lag -> {
+        answer.on(same < lags.size() ? Future.succeededFuture(lags.get(same)) : of(entries, group), done, lag -> {
             lags.add(lag);
-            answer.later(done, () -> next(answer, reads, groups, lags, done));
+            answer.later(done, () -> next(answer, entries, groups, lags, done));
         });
     }
 
@@ -63,22 +64,40 @@ record GroupLag(@Nullable Long read, @Nullable Long lag) {
     }
 
     /** Never fails. */
-    static Future<GroupLag> of(Reads reads, GroupInfo group) {
+    static Future<GroupLag> of(Entries entries, GroupInfo group) {
         GroupLag told = new GroupLag(group.read(), group.behind());
-        if (group.behind() != null || group.behindMs() == null) {
+        if (group.behind() != null) {
+            return withoutDeleted(entries, group, group.behind()).otherwise(told);
+        }
+        if (group.behindMs() == null) {
             return Future.succeededFuture(told);
         }
         StreamName stream = group.id().stream();
         Sample sample = new Sample();
-        return reads.scan(stream, new PositionRange(group.position(), Position.MAX, Long.MAX_VALUE, false))
-                .compose(sample::take)
-                .compose(isAll -> reads.seam(stream).map(seam -> {
+        return sample.take(entries, group)
+                .compose(isAll -> entries.reads().seam(stream).map(seam -> {
                     long lag = isAll
                             ? sample.events
                             : sample.estimate(seam, group.tally().passed());
                     return new GroupLag(Math.max(0, seam.appended() - lag), lag);
                 }))
                 .otherwise(group.behindMs() > 0 ? new GroupLag(group.tally().passed(), 1L) : told);
+    }
+
+    /** The group may have passed some of the deleted entries without storing its place. So a short lag is counted. */
+    private static Future<GroupLag> withoutDeleted(Entries entries, GroupInfo group, long behind) {
+        Future<Long> lag = behind == 0
+                ? Future.succeededFuture(0L)
+                : entries.deleted(group.id().stream()).compose(deleted -> {
+                    int waiting = deleted.tailSet(group.position(), false).size();
+                    Sample sample = new Sample();
+                    return waiting == 0
+                            ? Future.succeededFuture(behind)
+                            : sample.take(entries, group)
+                                    .map(isAll ->
+                                            Math.min(behind, Math.max(sample.events, isAll ? 0 : behind - waiting)));
+                });
+        return lag.map(counted -> new GroupLag(group.read(), counted));
     }
 
     /** The first entries that wait. */
@@ -89,10 +108,18 @@ record GroupLag(@Nullable Long read, @Nullable Long lag) {
         private long lastMs;
 
         /** Gives true if no more entries wait. */
-        Future<Boolean> take(Reads.Scan scan) {
+        Future<Boolean> take(Entries entries, GroupInfo group) {
+            return entries.scan(
+                            group.id().stream(),
+                            new PositionRange(group.position(), Position.MAX, Long.MAX_VALUE, false))
+                    .compose(this::take);
+        }
+
+        private Future<Boolean> take(Reads.Scan scan) {
             return scan.next(SAMPLE_EVENTS - events, SAMPLE_BYTES - bytes).compose(page -> {
                 for (Slice slice : page.events()) {
-                    events += slice.count();
+                    // A group doesn't deliver the finish.
+                    events += slice.count() - (Finish.is(slice.chunk().type(slice.to() - 1)) ? 1 : 0);
                     bytes += slice.jsonBytes();
                     firstMs = Math.min(firstMs, slice.first().ms());
                     lastMs = slice.last().ms();

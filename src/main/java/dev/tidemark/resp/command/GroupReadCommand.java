@@ -81,7 +81,8 @@ final class GroupReadCommand {
                 GroupCommands.consumer(request, options.groupAt() + 1),
                 (int) Math.min(options.count() == 0 ? COUNT_DEFAULT : options.count(), GroupLimits.EVENTS_MAX),
                 options.noAck() ? Take.Mode.NO_ACK : Take.Mode.PLAIN,
-                options.claimMs());
+                options.claimMs(),
+                ports.entries());
         ErrorReply wrong = null;
         for (int i = 0; wrong == null && i < options.keys().size(); i++) {
             byte[] name = options.keys().get(i);

@@ -10,7 +10,6 @@ import dev.tidemark.group.Groups;
 import dev.tidemark.group.PendingPage;
 import dev.tidemark.group.PendingQuery;
 import dev.tidemark.group.Release;
-import dev.tidemark.read.Reads;
 import dev.tidemark.resp.connection.Answer;
 import dev.tidemark.resp.protocol.ErrorReply;
 import dev.tidemark.resp.protocol.ReplyWriter;
@@ -32,11 +31,11 @@ final class GroupViews {
             new PendingQuery(false, Position.ZERO, Position.MAX, null, 0, GroupLimits.KEPT_MAX);
 
     private final Groups groups;
-    private final Reads reads;
+    private final Entries entries;
     private final Clock clock;
 
-    GroupViews(Groups groups, Reads reads, Clock clock) {
-        this.reads = reads;
+    GroupViews(Groups groups, Entries entries, Clock clock) {
+        this.entries = entries;
         this.groups = groups;
         this.clock = clock;
     }
@@ -117,8 +116,8 @@ final class GroupViews {
     }
 
     /** {@code XINFO GROUPS key}. */
-    static Future<Void> groups(Answer answer, Reads reads, List<GroupInfo> all) {
-        return answer.then(GroupLag.ofAll(answer, reads, all), lags -> groups(answer, all, lags.iterator()));
+    static Future<Void> groups(Answer answer, Entries entries, List<GroupInfo> all) {
+        return answer.then(GroupLag.ofAll(answer, entries, all), lags -> groups(answer, all, lags.iterator()));
     }
 
     private static Future<Void> groups(Answer answer, List<GroupInfo> all, Iterator<GroupLag> lags) {
@@ -180,7 +179,7 @@ final class GroupViews {
                                         .map(PendingPage::events),
                                 List.<PendingPage.Event>of()),
                         events -> answer.then(
-                                GroupLag.of(reads, group),
+                                GroupLag.of(entries, group),
                                 lag -> full(new LongReply(answer), group, lag, events, count)
                                         .write())));
         answer.on(written, done, one -> answer.later(done, () -> full(answer, rest, count, done)));

@@ -73,10 +73,11 @@ final class IdleEntries {
                     true,
                     null,
                     null,
-                    null);
+                    null,
+                    reader.entries().skipsBlanks());
             return ids.isEmpty()
                     ? Future.succeededFuture(List.of())
-                    : groups.claim(group, claim).map(Claimed::events);
+                    : groups.claim(group, claim).map(reader.entries()::shown).map(Claimed::events);
         });
     }
 

@@ -4,6 +4,7 @@ import dev.tidemark.event.id.Position;
 import dev.tidemark.event.id.StreamName;
 import dev.tidemark.read.StreamNames;
 import io.vertx.core.Future;
+import java.util.NavigableSet;
 
 /** The things that commands know of streams besides their events. A future fails with "not found" if there is no such stream. */
 public interface Keyspace {
@@ -17,6 +18,9 @@ public interface Keyspace {
 
     /** Number of the events that were ever appended. */
     Future<Long> added(StreamName name);
+
+    /** The ids of the events that were erased one by one. Empty if there is no such stream. */
+    Future<NavigableSet<Position>> blanks(StreamName name);
 
     /** False if it is known without a read that nothing lies above a position. */
     boolean mayHaveMore(StreamName name, Position after);

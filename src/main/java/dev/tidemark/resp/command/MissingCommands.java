@@ -39,8 +39,8 @@ final class MissingCommands {
             return NO_GROUPS;
         }
         if (ERASURES.contains(command)) {
-            return "Tidemark never erases single entries; mark them as done with XACK, and limit the history with the"
-                    + " settings archive_max_age and archive_max_bytes";
+            return "mark entries as done with XACK; 'tidemark erase' erases an entry for good, and the setting"
+                    + " event_max_age erases old ones. With resp.write, resp.xdel: ignore accepts XDEL without effect";
         }
         if (command.equals("xsetid")) {
             return "a stream's last id is always that of its newest entry; XADD with * goes on from there";

@@ -31,7 +31,7 @@ final class RemoveCommands {
 
     /** The client means to empty a queue. */
     private static Future<Void> warnOfWorkLeft(Answer answer, CommandPorts ports, List<GroupInfo> groups) {
-        return answer.with(GroupLag.ofAll(answer, ports.reads(), groups), lags -> {
+        return answer.with(GroupLag.ofAll(answer, ports.entries(), groups), lags -> {
             for (int i = 0; i < groups.size(); i++) {
                 if (groups.get(i).pending() > 0 || !Objects.equals(lags.get(i).lag(), 0L)) {
                     ports.notices().notEmptied(groups.get(i).id());

@@ -11,6 +11,7 @@ import dev.tidemark.resp.protocol.Request;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
 import java.util.List;
+import java.util.NavigableSet;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
@@ -33,7 +34,7 @@ final class StreamCommands {
     Future<Void> length(Answer answer) {
         StreamName name = answer.client.stream(answer.request.word(1));
         Future<Long> length =
-                name == null ? Future.succeededFuture(0L) : ports.reads().length(name);
+                name == null ? Future.succeededFuture(0L) : ports.entries().length(name);
         return answer.with(CommandPorts.orIfAbsent(length, 0L), answer.out::number);
     }
 
@@ -91,7 +92,7 @@ final class StreamCommands {
     /** {@code XINFO GROUPS key}. */
     Future<Void> groups(Answer answer) {
         return ofExisting(
-                answer, name -> answer.then(groupsOf(name), all -> GroupViews.groups(answer, ports.reads(), all)));
+                answer, name -> answer.then(groupsOf(name), all -> GroupViews.groups(answer, ports.entries(), all)));
     }
 
     /** {@code XINFO CONSUMERS key group}. */
@@ -104,10 +105,11 @@ final class StreamCommands {
 
     /** {@code XINFO STREAM key [FULL [COUNT n]]}. */
     Future<Void> info(Answer answer) {
-        return ofExisting(answer, name -> info(answer, name));
+        return ofExisting(
+                answer, name -> answer.then(ports.entries().deleted(name), deleted -> info(answer, name, deleted)));
     }
 
-    private Future<Void> info(Answer answer, StreamName name) {
+    private Future<Void> info(Answer answer, StreamName name, NavigableSet<Position> deleted) {
         Request request = answer.request;
         boolean full = request.count() > 3;
         long count = full ? fullCount(request) : 1;
@@ -115,27 +117,28 @@ final class StreamCommands {
         kept.firstPages = true;
         EntryRange first = entries(answer, kept, name, count, false);
         EntryRange last = entries(answer, kept, name, 1, true);
-        return ports.reads()
-                .length(name)
+        Position lastDeleted = deleted.isEmpty() ? Position.ZERO : deleted.last();
+        return ports.entries()
+                .length(name, deleted)
                 .compose(length -> first.counted()
                         .compose(counted -> last.counted())
                         .compose(counted -> ports.keyspace().added(name))
                         .compose(added -> (length == 0 && added > 0
                                         ? lastErased(name)
-                                        : Future.succeededFuture(last.lastId()))
+                                        : Future.succeededFuture(last.last()))
                                 .compose(lastId -> answer.then(groupsOf(name), groups -> {
-                                    figures(answer.out, added, length, first.firstId(), lastId, full);
+                                    figures(answer.out, added, length, first.firstId(), lastId, lastDeleted, full);
                                     return full
                                             ? writeFull(answer, first, groups, count)
                                             : writeShort(answer, first, last, groups.size());
                                 }))));
     }
 
-    private Future<String> lastErased(StreamName name) {
+    private Future<Position> lastErased(StreamName name) {
         return ports.reads()
                 .seam(name)
                 .map(seam ->
-                        (seam.erased() == null ? Position.ZERO : seam.erased().through()).entryId());
+                        seam.erased() == null ? Position.ZERO : seam.erased().through());
     }
 
     private static long fullCount(Request request) {
@@ -159,14 +162,21 @@ final class StreamCommands {
     }
 
     /** Writes the fields before the entries. Of the tree in Redis's memory, there is an estimate. */
-    private static void figures(ReplyWriter out, long added, long length, String firstId, String lastId, boolean full) {
+    private static void figures(
+            ReplyWriter out,
+            long added,
+            long length,
+            String firstId,
+            Position last,
+            Position lastDeleted,
+            boolean full) {
         out.map(full ? 9 : 10);
         out.text("length").number(length);
         long nodes = 1 + length / NODE_ENTRIES;
         out.text("radix-tree-keys").number(nodes);
         out.text("radix-tree-nodes").number(nodes + 1);
-        out.text("last-generated-id").text(lastId);
-        out.text("max-deleted-entry-id").text(Position.ZERO.entryId());
+        out.text("last-generated-id").text(Position.max(last, lastDeleted).entryId());
+        out.text("max-deleted-entry-id").text(lastDeleted.entryId());
         out.text("entries-added").number(Math.max(length, added));
         out.text("recorded-first-entry-id").text(firstId);
     }

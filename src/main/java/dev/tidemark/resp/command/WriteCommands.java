@@ -17,6 +17,7 @@ final class WriteCommands {
     static final Set<String> CHANGES = Set.of(
             "xadd",
             "xtrim",
+            "xdel",
             "del",
             "unlink",
             "xgroup",
@@ -31,14 +32,14 @@ final class WriteCommands {
 
     /** Those of them that a transaction may have. */
     private static final Set<String> QUEUED =
-            Set.of("xadd", "xtrim", "xreadgroup", "xack", "expire", "pexpire", "persist");
+            Set.of("xadd", "xtrim", "xdel", "xreadgroup", "xack", "expire", "pexpire", "persist");
 
     private static final String STREAM = "stream";
 
     private WriteCommands() {}
 
     static List<Command> of(CommandPorts ports, Writing writing, GroupViews views) {
-        ClaimCommands claims = new ClaimCommands(writing, ports.clock());
+        ClaimCommands claims = new ClaimCommands(writing, ports.entries(), ports.clock());
         Function<Answer, Future<Void>> add = answer -> AddCommand.run(answer, ports, writing);
         Function<Answer, Future<Void>> delete = answer -> RemoveCommands.delete(answer, writing.writes());
         Function<Answer, Future<Void>> read = answer -> GroupReadCommand.run(answer, ports, writing);

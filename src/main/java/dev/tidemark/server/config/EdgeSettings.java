@@ -115,7 +115,9 @@ public final class EdgeSettings {
                                         .toUpperCase(Locale.ROOT)),
                                 CommandOptions.OnExpire.valueOf(configuration
                                         .get(ConfigurationKey.RESP_EXPIRE)
-                                        .toUpperCase(Locale.ROOT))),
+                                        .toUpperCase(Locale.ROOT)),
+                                configuration.get(ConfigurationKey.RESP_ERASED).equals("skip"),
+                                configuration.get(ConfigurationKey.RESP_XDEL).equals("ignore")),
                         http.tls(),
                         http.timeouts().pingMs(),
                         http.timeouts().closeMs());

@@ -1,0 +1,68 @@
+package dev.tidemark.resp.command;
+
+import dev.tidemark.event.chunk.Slice;
+import dev.tidemark.event.id.Position;
+import dev.tidemark.event.id.StreamName;
+import dev.tidemark.group.Claimed;
+import dev.tidemark.read.PositionRange;
+import dev.tidemark.read.Reads;
+import dev.tidemark.read.Seam;
+import io.vertx.core.Future;
+import java.util.Collections;
+import java.util.List;
+import java.util.NavigableSet;
+import java.util.stream.Stream;
+
+/**
+ * The events of streams that are entries to Redis clients.
+ *
+ * @param skipsBlanks true if a blank is a deleted entry, as with {@code resp.erased: skip}; false if all events are entries
+ */
+record Entries(Reads reads, Keyspace keyspace, boolean skipsBlanks) {
+
+    Future<Reads.Scan> scan(StreamName name, PositionRange range) {
+        return skipsBlanks ? ScanWithoutBlanks.of(reads, name, range) : reads.scan(name, range);
+    }
+
+    /** The ids of the deleted entries, also of those that retention has removed since. */
+    Future<NavigableSet<Position>> deleted(StreamName name) {
+        return skipsBlanks ? keyspace.blanks(name) : Future.succeededFuture(Collections.emptyNavigableSet());
+    }
+
+    Future<Long> length(StreamName name) {
+        return deleted(name).compose(deleted -> length(name, deleted));
+    }
+
+    /** @param deleted the result of {@link #deleted} */
+    Future<Long> length(StreamName name, NavigableSet<Position> deleted) {
+        return reads.length(name)
+                .compose(events -> deleted.isEmpty()
+                        ? Future.succeededFuture(events)
+                        : reads.seam(name).map(seam -> Math.max(0, events - stored(deleted, seam))));
+    }
+
+    /** Number of the blanks that the stream still has. */
+    private static long stored(NavigableSet<Position> blanks, Seam seam) {
+        return blanks.tailSet(seam.earliest(), true).stream()
+                .filter(id ->
+                        seam.losses().stream().noneMatch(loss -> id.isAfter(loss.from()) && !id.isAfter(loss.to())))
+                .count();
+    }
+
+    /** The result of a claim with its blanks among the gone entries. A node of release 0.4.0 hands blanks out, whatever the claim asks for. */
+    Claimed shown(Claimed claimed) {
+        if (!skipsBlanks || claimed.events().stream().noneMatch(Entries::isBlank)) {
+            return claimed;
+        }
+        Stream<Position> blanks =
+                claimed.events().stream().filter(Entries::isBlank).map(Slice::first);
+        List<Slice> others =
+                claimed.events().stream().filter(event -> !isBlank(event)).toList();
+        return new Claimed(
+                others, Stream.concat(claimed.gone().stream(), blanks).sorted().toList(), claimed.next());
+    }
+
+    private static boolean isBlank(Slice event) {
+        return ScanWithoutBlanks.isBlank(event, event.from());
+    }
+}

@@ -1,0 +1,77 @@
+package dev.tidemark.resp.command;
+
+import dev.tidemark.access.Right;
+import dev.tidemark.event.id.Problem;
+import dev.tidemark.event.id.StreamName;
+import dev.tidemark.read.PositionRange;
+import dev.tidemark.resp.connection.Answer;
+import dev.tidemark.resp.connection.Client;
+import io.vertx.core.Future;
+import io.vertx.core.Promise;
+import java.util.Iterator;
+
+/** {@code XDEL key id …} with {@code resp.xdel: ignore}: removes nothing. The reply counts the entries that exist, because libraries check it. */
+final class IgnoredDeletion {
+    private final Answer answer;
+    private final CommandPorts ports;
+    private final StreamName name;
+    private final Iterator<EntryId> ids;
+    private final Promise<Void> done = Promise.promise();
+    private long found;
+
+    private IgnoredDeletion(Answer answer, CommandPorts ports, StreamName name) {
+        this.answer = answer;
+        this.ports = ports;
+        this.name = name;
+        ids = answer.request.words().stream()
+                .skip(2)
+                .map(EntryId::exact)
+                .distinct()
+                .toList()
+                .iterator();
+    }
+
+    static Future<Void> run(Answer answer, CommandPorts ports) {
+        StreamName name = Client.nameOrNull(answer.request.word(1));
+        if (name != null) {
+            mustWriteOrConsume(answer.client, name);
+        }
+        return answer.then(ports.exists(answer, 1), exists -> {
+            if (name == null || !exists) {
+                answer.out.number(0);
+                return Future.succeededFuture();
+            }
+            IgnoredDeletion deletion = new IgnoredDeletion(answer, ports, name);
+            deletion.next();
+            return deletion.done.future();
+        });
+    }
+
+    /** Workers delete their finished jobs, and often have no right to write. */
+    private static void mustWriteOrConsume(Client client, StreamName name) {
+        try {
+            client.must(Right.CONSUME, name);
+        } catch (Problem noWorker) {
+            client.must(Right.WRITE, name);
+        }
+    }
+
+    private void next() {
+        if (!ids.hasNext()) {
+            answer.out.number(found);
+            done.complete();
+            return;
+        }
+        EntryId id = ids.next();
+        EntryRange entry = new EntryRange(
+                answer,
+                ports.passingGaps(),
+                new EntryRange.Kept(),
+                name,
+                new PositionRange(id.before(), id.position(), 1, false));
+        answer.on(entry.counted(), done, counted -> {
+            found += counted.isEmpty() ? 0 : 1;
+            answer.later(done, this::next);
+        });
+    }
+}

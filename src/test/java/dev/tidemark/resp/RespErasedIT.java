@@ -1,0 +1,218 @@
+package dev.tidemark.resp;
+
+import static dev.tidemark.resp.RespSocket.ids;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import dev.tidemark.event.id.EventId;
+import dev.tidemark.event.id.Position;
+import dev.tidemark.livelog.RedisProcess;
+import dev.tidemark.livelog.process.RedisBinary;
+import dev.tidemark.support.RunningServer;
+import dev.tidemark.support.Seed;
+import dev.tidemark.support.ServerProcess;
+import dev.tidemark.support.Waiting;
+import dev.tidemark.support.build.Nightly;
+import dev.tidemark.support.build.TestJvms;
+import dev.tidemark.support.client.Api;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.extension.RegisterExtension;
+import org.junit.jupiter.api.io.TempDir;
+
+/** With {@code resp.erased: skip}, an erased event is to Redis clients what a deleted entry is in Redis 7.0. */
+@Nightly
+@Timeout(Waiting.TEST_DEADLINE_S)
+class RespErasedIT {
+    private static final int PORT = TestJvms.freePort();
+
+    @RegisterExtension
+    static final RunningServer SERVER = new RunningServer(Map.of(
+            "TIDEMARK_RESP_PORT", Integer.toString(PORT),
+            "TIDEMARK_RESP_WRITE", "true",
+            "TIDEMARK_RESP_ERASED", "skip",
+            "TIDEMARK_RESP_XDEL", "ignore"));
+
+    @TempDir
+    Path dir;
+
+    private RedisProcess redis;
+    private RespSocket ours;
+    private RespSocket theirs;
+
+    @BeforeEach
+    void connect() throws IOException {
+        redis = RedisProcess.start(RedisBinary.find("", dir), "--appendonly", "no", "--hz", "100");
+        ours = new RespSocket(PORT);
+        theirs = new RespSocket(redis.port());
+    }
+
+    @AfterEach
+    void close() throws IOException {
+        redis.close();
+        ours.close();
+        theirs.close();
+    }
+
+    static void erase(Api api, String stream, String entryId) {
+        String[] parts = entryId.split("-", -1);
+        EventId id = EventId.of(new Position(Long.parseLong(parts[0]), Long.parseLong(parts[1])));
+        Api.Answer erased =
+                api.send(api.request(Api.stream(stream) + "/events/" + id).DELETE());
+        assertEquals(200, erased.status(), erased::text);
+    }
+
+    private void eraseInBoth(String stream, List<String> ids) throws IOException {
+        for (String id : ids) {
+            erase(SERVER.api(), stream, id);
+            assertEquals(":1\r\n", theirs.ask("XDEL", stream, id));
+        }
+    }
+
+    private List<String> addToBoth(String stream, int count, String value) throws IOException {
+        List<String> ids = new ArrayList<>();
+        while (ids.size() < count) {
+            int batch = Math.min(100, count - ids.size());
+            ours.sendLines(IntStream.range(0, batch)
+                    .mapToObj(n -> "XADD " + stream + " * n " + value)
+                    .toArray(String[]::new));
+            for (int n = 0; n < batch; n++) {
+                ids.add(ids(ours.reply()).get(0));
+                theirs.ask("XADD", stream, ids.get(ids.size() - 1), "n", value);
+            }
+        }
+        return ids;
+    }
+
+    private void assertSame(String... lines) throws IOException {
+        for (String line : lines) {
+            assertEquals(theirs.line(line), ours.line(line), line);
+        }
+    }
+
+    @Test
+    void randomSequencesGetTheRepliesOfARedisAfterXdel() throws IOException {
+        int sequences = Integer.getInteger("tidemark.sequences", 30);
+        int commands = 0;
+        for (int i = 0; i < sequences; i++) {
+            commands += new RandomSequence(Seed.value() + i, 0, ours, theirs)
+                    .erasingWith((stream, id) -> erase(SERVER.api(), stream, id))
+                    .run();
+        }
+        System.out.println(
+                sequences + " sequences from seed " + Seed.value() + ", " + commands + " commands: no difference");
+    }
+
+    /** The entries are more than a reply keeps, so ranges are read twice. */
+    @Test
+    void longRunsOfBlanksCountForNothing() throws IOException {
+        int run = Integer.getInteger("tidemark.blanks", 100);
+        List<String> ids = addToBoth("runs", 3 * run + 600, "x".repeat(2_000));
+        assertSame("XGROUP CREATE runs held 0", "XREADGROUP GROUP held a COUNT " + (run + 2) + " STREAMS runs >");
+        assertSame("XGROUP CREATE runs fresh 0");
+        eraseInBoth("runs", ids.subList(0, run));
+        eraseInBoth("runs", ids.subList(run + 400, 2 * run + 400));
+        eraseInBoth("runs", ids.subList(2 * run + 600, ids.size()));
+        for (String protocol : List.of("2", "3")) {
+            ours.ask("HELLO", protocol);
+            theirs.ask("HELLO", protocol);
+            for (String count : List.of("", " COUNT 1", " COUNT 200", " COUNT 400", " COUNT 401", " COUNT 601")) {
+                assertSame(
+                        "XRANGE runs - +" + count,
+                        "XREVRANGE runs + -" + count,
+                        "XREAD" + count + " STREAMS runs 0",
+                        "XREAD" + count + " STREAMS runs " + ids.get(run + 399),
+                        "XREAD" + count + " STREAMS runs " + ids.get(2 * run + 599),
+                        "XREADGROUP GROUP held a" + count + " STREAMS runs 0");
+            }
+            assertSame("XLEN runs", "XRANGE runs - " + ids.get(run - 1));
+            assertEquals(200, SERVER.api().fold("runs").status());
+        }
+        assertSame(
+                "XREADGROUP GROUP fresh a COUNT 401 STREAMS runs >",
+                "XREADGROUP GROUP fresh a STREAMS runs >",
+                "XREADGROUP GROUP fresh a STREAMS runs >",
+                "XAUTOCLAIM runs held b 3600000 0 COUNT 7",
+                "XPENDING runs held",
+                "XAUTOCLAIM runs held b 0 0 COUNT 10000",
+                "XPENDING runs held");
+    }
+
+    @Test
+    void aBlockedReadWaitsOnAfterBlanks() throws IOException {
+        List<String> ids = addToBoth("waits", 3, "1");
+        assertSame("XGROUP CREATE waits g " + ids.get(0));
+        eraseInBoth("waits", ids.subList(1, 3));
+        List<String> reads =
+                List.of("XREAD BLOCK 0 STREAMS waits " + ids.get(0), "XREADGROUP GROUP g a BLOCK 0 STREAMS waits >");
+        try (RespSocket plain = new RespSocket(PORT);
+                RespSocket worker = new RespSocket(PORT)) {
+            plain.sendLines(reads.get(0));
+            worker.sendLines(reads.get(1));
+            ours.awaitBlocked(2);
+            addToBoth("waits", 1, "2");
+            assertEquals(theirs.line(reads.get(0)), plain.reply());
+            assertEquals(theirs.line(reads.get(1)), worker.reply());
+        }
+    }
+
+    @Test
+    void anErasedJobThatAClaimDropsIsNoLoss() throws IOException {
+        List<String> ids = addToBoth("jobs", 2, "1");
+        assertSame("XGROUP CREATE jobs g 0", "XREADGROUP GROUP g a STREAMS jobs >");
+        eraseInBoth("jobs", ids.subList(0, 1));
+        assertEquals(ids.subList(1, 2), ids(ours.line("XREADGROUP GROUP g b CLAIM 0 STREAMS jobs >")));
+        String group = SERVER.api().get(Api.stream("jobs") + "/groups/g").text();
+        assertTrue(group.contains("\"pending\":1,") && group.contains("\"missed\":0"), group);
+    }
+
+    @Test
+    void anIgnoredXdelCountsAsRedisDoesAndKeepsTheEntries() throws IOException {
+        List<String> ids = addToBoth("kept", 4, "1");
+        eraseInBoth("kept", ids.subList(3, 4));
+        assertSame(
+                "XGROUP CREATE kept g 0",
+                "XREADGROUP GROUP g a STREAMS kept >",
+                "XDEL kept " + ids.get(0) + " " + ids.get(0) + " 5 0-0 " + ids.get(1) + " " + ids.get(3),
+                "XDEL absent 1-1",
+                "XDEL absent x",
+                "XDEL kept x",
+                "XDEL kept",
+                "MULTI",
+                "XACK kept g " + ids.get(2),
+                "XDEL kept " + ids.get(2),
+                "EXEC");
+        assertEquals(ids.subList(0, 3), ids(ours.line("XRANGE kept - +")));
+    }
+
+    @Test
+    void byDefaultAnErasedEventIsAnEntryWithTheTypeOfBlanks() throws IOException {
+        int port = TestJvms.freePort();
+        try (ServerProcess server =
+                        ServerProcess.start(dir.resolve("data"), Map.of(), "--resp-port", "" + port, "--resp-write");
+                RespSocket client = new RespSocket(port)) {
+            String id = ids(client.line("XADD orders * n 1")).get(0);
+            client.line("XGROUP CREATE orders g 0");
+            client.line("XREADGROUP GROUP g a STREAMS orders >");
+            erase(server.api(), "orders", id);
+            String blank =
+                    RespSocket.request("data", "{\"erased\":true}", "type", "application/vnd.tidemark.erased+json");
+            for (String read : List.of(
+                    "XRANGE orders - +",
+                    "XREAD STREAMS orders 0",
+                    "XREADGROUP GROUP g a STREAMS orders 0",
+                    "XAUTOCLAIM orders g b 0 0")) {
+                assertTrue(client.line(read).contains(blank), read);
+            }
+            assertEquals(":1\r\n", client.line("XLEN orders"));
+        }
+    }
+}
