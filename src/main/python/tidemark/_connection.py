@@ -2,6 +2,7 @@
 
 import math
 import random
+import re
 import time
 from collections.abc import Awaitable, Callable
 from contextlib import suppress
@@ -21,6 +22,7 @@ PAUSE_S_MIN = 0.05
 PAUSE_S_MAX = 5.0
 WARNINGS_APART_S = 10.0
 REQUESTS_MAX = 16
+LOCATION_CHARS_MAX = 500
 
 # Set within a token function.
 renewing: ContextVar[Endpoint | None] = ContextVar("tidemark_renewing", default=None)
@@ -206,6 +208,9 @@ class Connection:
         error = error_of(problem | {"status": response.status})
         if "detail" not in problem:
             error.args = (f"{error}{self.endpoint.via}",)
+        if 300 <= response.status < 400 and (location := response.header("Location")):
+            shown = re.sub("//[^/]*@", "//", location)[:LOCATION_CHARS_MAX]
+            error.args = (f"{error}; it redirects to {shown!r}, so correct the URL",)
         return error
 
 

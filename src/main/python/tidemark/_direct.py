@@ -2,18 +2,23 @@
 
 import http.client
 import io
+import ipaddress
+import math
+import os
 import select
 import socket
 import time
 import traceback
 from collections import deque
 from collections.abc import Callable
-from contextlib import suppress
+from contextlib import ExitStack, suppress
+from functools import partial
 from types import FrameType
 from typing import Any, NoReturn
 
 from ._endpoint import Endpoint
-from ._runtime import CONNECT_S, POLL_S, Broken, Request
+from ._runtime import CONNECT_S, POLL_S, Broken, Overdue, Request, Watch
+from ._waits import aside
 
 IDLE_S_MAX = 5.0
 CHUNK_BYTES = 64 << 10
@@ -35,6 +40,45 @@ def _fail(cause: BaseException, sent: bool) -> NoReturn:
     if _is_programs(cause):
         raise cause
     raise Broken(cause, sent) from cause
+
+
+def _share_s(watch: Watch, tries: int) -> float:
+    return max(POLL_S, min(CONNECT_S, watch.left_s() / tries))
+
+
+def _is_address(host: str) -> bool:
+    with suppress(ValueError):
+        return bool(ipaddress.ip_address(host))
+    return False
+
+
+def _connect_within(host: str, port: int, watch: Watch) -> socket.socket:
+    """A lookup can't be interrupted, so under a time limit it runs on a thread. The addresses share the time left."""
+    look_up = partial(socket.getaddrinfo, host, port, 0, socket.SOCK_STREAM)
+    addresses = look_up() if watch.left_s() == math.inf or _is_address(host) else aside(look_up, watch.check)
+    failure = OSError(f"{host} has no address")
+    for index, (family, kind, protocol, _, address) in enumerate(addresses):
+        if index:
+            watch.check()
+        try:
+            with ExitStack() as unless_connected:
+                peer = unless_connected.enter_context(socket.socket(family, kind, protocol))
+                peer.settimeout(_share_s(watch, len(addresses) - index))
+                peer.connect(address)
+                unless_connected.pop_all()
+                return peer
+        except OSError as error:
+            if _is_programs(error):
+                raise
+            failure = error
+    raise failure
+
+
+def shut_down(peer: socket.socket, owner_pid: int) -> None:
+    """Ends a connection that a forked child has too, which `close` doesn't. A child leaves its parent's alone."""
+    if os.getpid() == owner_pid:
+        with suppress(OSError):
+            peer.shutdown(socket.SHUT_RDWR)
 
 
 class DirectTransport:
@@ -77,14 +121,14 @@ class DirectTransport:
 
     def _connect(self, request: Request) -> "_Line":
         endpoint = self._endpoint
-        limit_s = max(POLL_S, min(CONNECT_S, request.watch.left_s()))
         try:
-            peer = socket.create_connection((endpoint.host, endpoint.port), limit_s)
+            peer = _connect_within(endpoint.host, endpoint.port, request.watch)
             peer.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
             if endpoint.scheme == "https":
+                peer.settimeout(_share_s(request.watch, 1))
                 endpoint.tls.set_alpn_protocols(["http/1.1"])
                 peer = endpoint.tls.wrap_socket(peer, server_hostname=endpoint.host)
-        except OSError as cause:
+        except (OSError, Overdue) as cause:
             _fail(cause, sent=False)
         peer.settimeout(POLL_S)
         return _Line(peer, endpoint)
@@ -95,6 +139,7 @@ class _Line:
 
     def __init__(self, peer: socket.socket, endpoint: Endpoint) -> None:
         self._peer = peer
+        self._pid = os.getpid()
         self._http = http.client.HTTPConnection(endpoint.host, endpoint.port)
         self.used_s = 0.0
 
@@ -118,6 +163,7 @@ class _Line:
         return not poll.poll(0)
 
     def hang_up(self) -> None:
+        shut_down(self._peer, self._pid)
         self._peer.close()
 
     def __del__(self) -> None:

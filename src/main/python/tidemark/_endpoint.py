@@ -66,7 +66,7 @@ class Endpoint:
         if parsed.username or parsed.password:
             login = base64.b64encode(f"{parsed.username}:{parsed.password}".encode()).decode()
             self.headers["Authorization"] = f"Basic {login}"
-        self.proxy = self._proxy_among(urllib.request.getproxies())
+        self.proxy = self._chosen_proxy()
         self.via = f" through the proxy {re.sub('//.*@', '//', self.proxy)} (see NO_PROXY)" if self.proxy else ""
 
     @cached_property
@@ -78,10 +78,16 @@ class Endpoint:
     def __getstate__(self) -> dict[str, object]:
         return {name: value for name, value in vars(self).items() if name != "tls"}
 
-    def _proxy_among(self, proxies: dict[str, str]) -> str | None:
+    def _chosen_proxy(self) -> str | None:
+        # On macOS, asking the system for its proxies can crash a forked process.
+        if any(map(self._is_named_by, ("localhost", "127.0.0.0/8", "::1"))):
+            return None
+        proxies = urllib.request.getproxies()
         proxy = proxies.get(self.scheme) or proxies.get("all")
-        exempt = ["localhost", "127.0.0.0/8", "::1", *proxies.get("no", "").lower().replace(",", " ").split()]
-        if not proxy or any(map(self._is_named_by, exempt)):
+        if not proxy or any(map(self._is_named_by, proxies.get("no", "").lower().replace(",", " ").split())):
+            return None
+        # A proxy from the settings of macOS or Windows has its exceptions there.
+        if not urllib.request.getproxies_environment() and urllib.request.proxy_bypass(self.host):
             return None
         return proxy if "://" in proxy else f"http://{proxy}"
 

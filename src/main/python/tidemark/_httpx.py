@@ -2,12 +2,14 @@
 
 import functools
 import logging
+import os
 import ssl
 from collections.abc import Awaitable, Callable, Iterator
 from contextlib import contextmanager
 from contextvars import ContextVar
 from typing import Any, TypeVar
 
+from ._direct import shut_down
 from ._endpoint import Endpoint, httpx
 from ._errors import closed_error
 from ._runtime import CONNECT_S, Broken, Request
@@ -134,6 +136,7 @@ class _ProxyResponse(_Head):
         super().__init__(response)
         self._step = step
         self._chunks = response.iter_bytes()
+        self._pid = os.getpid()
 
     async def read(self) -> bytes:
         return self._step(self._response.read)
@@ -142,5 +145,8 @@ class _ProxyResponse(_Head):
         return self._step(lambda: next(self._chunks, b""))
 
     async def close(self) -> None:
+        # After a whole response, the connection is back in the pool.
+        if not self._response.is_closed and (stream := self._response.extensions.get("network_stream")):
+            shut_down(stream.get_extra_info("socket"), self._pid)
         with _io():
             self._response.close()

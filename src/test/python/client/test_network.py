@@ -1,10 +1,14 @@
 """Proxies, certificates and tokens."""
 
 import asyncio
+import errno
 import inspect
 import os
+import socket
 import ssl
 import subprocess
+import threading
+import urllib.request
 
 import pytest
 from relay import Relay
@@ -89,3 +93,100 @@ def test_the_cookies_of_a_load_balancer_come_back(kind, relay, stream):
     relay.rule = stick
     result(kind(relay.url).append(stream, 1))
     assert [request.headers["Cookie"] for request in relay.requests] == [None, "b=1; node=a"]
+
+
+def test_a_timeout_ends_a_lookup(monkeypatch):
+    released = threading.Event()
+    monkeypatch.setattr(socket, "getaddrinfo", lambda *_: released.wait() and [])
+    try:
+        with pytest.raises(tidemark.Unavailable, match="timeout"):
+            tidemark.Client("http://tidemark.invalid", timeout=0.2).tail("s")
+    finally:
+        released.set()
+
+
+def test_the_addresses_of_a_host_share_the_timeout(relay, stream, monkeypatch):
+    class Silent(socket.socket):
+        def connect(self, address):
+            if address[1] == 0:
+                limits_s.append(self.gettimeout())
+                raise TimeoutError(errno.ETIMEDOUT, "timed out")
+            super().connect(address)
+
+    def look_up(host, *rest):
+        if host != "tidemark.invalid":
+            return real(host, *rest)
+        return [(socket.AF_INET, socket.SOCK_STREAM, 0, "", ("127.0.0.1", port)) for port in ports]
+
+    limits_s, real, ports = [], socket.getaddrinfo, [0] * 29 + [relay.server_port]
+    monkeypatch.setattr(socket, "getaddrinfo", look_up)
+    monkeypatch.setattr(socket, "socket", Silent)
+    assert tidemark.Client("http://tidemark.invalid", timeout=60).append(stream, 1).count == 1
+    assert len(limits_s) == 29
+    assert limits_s[0] <= 60 / len(ports)
+
+
+@pytest.mark.parametrize("way", ["direct", "proxy", "async"])
+def test_a_follower_ends_when_its_own_process_closes_it(program, way):
+    program(f"""
+        import asyncio, os, socket, threading
+        server, accepted = socket.create_server(("127.0.0.1", 0)), []
+        address = os.environ["http_proxy"] = f"http://127.0.0.1:{{server.getsockname()[1]}}"
+        def send_event():
+            accepted[0].sendall(b'data: {{"id":"EVT1","cursor":"c","at":"2026-01-01T00:00:00Z","data":1}}\\n\\n')
+        def serve():
+            accepted.append(server.accept()[0])
+            accepted[0].recv(65536)
+            accepted[0].sendall(b"HTTP/1.1 200 OK\\r\\nContent-Type: text/event-stream\\r\\n\\r\\n")
+            send_event()
+        def fork_a_child_that_stays():
+            until_our_end, held = os.pipe()
+            if not os.fork():
+                os.close(held)
+                os.read(until_our_end, 1)
+                os._exit(0)
+        async def follow():
+            async with tidemark.AsyncClient(address) as client:
+                await anext(events := client.follow("s"))
+                fork_a_child_that_stays()
+                await events.aclose()
+        threading.Thread(target=serve).start()
+        if {way == "async"}:
+            asyncio.run(follow())
+        else:
+            next(events := tidemark.Client(address if {way == "direct"} else "http://tidemark.invalid").follow("s"))
+            if not os.fork():
+                events.close()
+                os._exit(0)
+            os.wait()
+            send_event()
+            next(events)
+            fork_a_child_that_stays()
+            events.close()
+        accepted[0].settimeout(30)
+        assert accepted[0].recv(1) == b""
+    """)
+
+
+def test_the_system_is_not_asked_about_loopback_and_its_exceptions_hold(monkeypatch):
+    def proxy_for(host):
+        return Endpoint(f"http://{host}", None, 0, True, None, True).proxy
+
+    asked = []
+    monkeypatch.setattr(urllib.request, "getproxies", lambda: asked.append(1) or {"http": "http://127.0.0.1:1"})
+    monkeypatch.setattr(urllib.request, "proxy_bypass", lambda host: host == "exempt.test")
+    assert ([proxy_for(host) for host in ("localhost", "127.0.0.1:8", "[::1]")], asked) == ([None] * 3, [])
+    assert [proxy_for("exempt.test"), proxy_for("other.test")] == [None, "http://127.0.0.1:1"]
+
+
+@both
+def test_a_redirect_is_named_and_not_followed(kind, relay, stream):
+    def redirect(request):
+        request.send_response(308)
+        request.send_header("Location", relay.url.replace("//", "//user:secret@") + "/moved")
+        request.end_headers()
+
+    relay.rule = redirect
+    with pytest.raises(tidemark.TidemarkError, match=f"308; it redirects to '{relay.url}/moved'") as moved:
+        result(kind(relay.url).append(stream, 1))
+    assert (moved.value.status, moved.value.stored, len(relay.requests)) == (308, "no", 1)
