@@ -10,6 +10,7 @@ from concurrent.futures import Future
 from typing import TypeVar
 
 from ._append import Append
+from ._children import at_end_of_children
 from ._connection import renewing
 from ._endpoint import Endpoint
 from ._errors import Unavailable
@@ -125,11 +126,10 @@ class ProcessSession(Session):
             return
         sends = [call.outcome for call in self.writer.open_calls() if isinstance(call.outcome, Sent)]
         run(self.until(lambda: limit.left_s() <= 0 or all(sent.done() for sent in reversed(sends))))
-        try:
-            self._sends.raise_unseen()
-        except Exception as failure:
-            log.warning("a send has failed: %s", failure)
+        self._sends.log.write_rest()
         if not all(sent.done() for sent in sends):
+            for sent in sends:
+                sent.is_logged = False  # The next line warns of them.
             self.writer.abandon("the program has ended; call flush or close")
 
     def _defers(self, step: Callable[[], None]) -> bool:
@@ -184,3 +184,6 @@ def _end_all() -> None:
     limit = Watch(EXIT_S)
     for session in list(_sending):
         session.end_with_program(limit)
+
+
+at_end_of_children(_end_all)
