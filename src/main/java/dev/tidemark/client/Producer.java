@@ -3,9 +3,11 @@ package dev.tidemark.client;
 import java.time.Duration;
 import java.util.List;
 import java.util.Objects;
+import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
+import org.jspecify.annotations.Nullable;
 
 /**
  * A writer to one stream. Its appends are stored exactly once and in order, however often they have to be sent: each carries the producer's
@@ -18,21 +20,27 @@ import java.util.function.Predicate;
  * <p>If an append fails with {@link TidemarkException.Stored#UNKNOWN}, its events may have been stored. The producer is then <em>in
  * doubt</em>, and further appends throw {@link IllegalStateException}. Call {@link #resend} to settle the append, at any time within the 24
  * hours for which the server remembers a producer. Or call {@link #abandon} to go on without knowing. After any other failure nothing was
- * stored, and the producer goes on as before.
+ * stored, and the producer goes on as before. With {@link #keepSending}, the producer settles its own doubt.
  */
 public final class Producer {
+    /** Stands for this producer in its kept failures, which must not keep the events of an append in doubt alive. */
+    final Object key = new Object();
+
     private final String stream;
     private final String id;
     private final SendBuffer buffer;
     private final ProducerState state;
     private final CallQueue queue;
 
-    /** @param joins false for a call that must have a number of its own */
-    Producer(Writing writing, String stream, String id, long epoch, long seq, Predicate<AppendCall> joins) {
+    /**
+     * @param name null for a random id
+     * @param joins false for a call that must have a number of its own
+     */
+    Producer(Writing writing, String stream, @Nullable String name, long epoch, long seq, Predicate<AppendCall> joins) {
         this.stream = stream;
-        this.id = id;
+        id = name == null ? "client-" + UUID.randomUUID() : name;
         buffer = writing.buffer;
-        state = new ProducerState(writing, stream, id, epoch, seq);
+        state = new ProducerState(writing, stream, id, name != null, epoch, seq);
         queue = new CallQueue(state, writing, joins);
     }
 
@@ -90,6 +98,20 @@ public final class Producer {
         return changed(state.generation::failInstead);
     }
 
+    /**
+     * Lets the producer go on by itself after an outage. The next call first resends an append in doubt, or else abandons it, and so may
+     * take twice the {@link TidemarkClient.Builder#deadline}. The call that was in doubt has failed all the same; its events are stored
+     * at most once, and before those of later calls. If the server has lost acknowledged appends, the producer warns and goes on too.
+     *
+     * <p>Both abandoning and such a loss raise the epoch. So if you choose the id, leave room between the epochs of two runs, for example
+     * by taking the start time in milliseconds.
+     *
+     * @return this producer
+     */
+    public Producer keepSending() {
+        return changed(state::keepSending);
+    }
+
     /** Appends one event, as {@link #append(List)} does. */
     public Appended append(NewEvent event) {
         return append(List.of(event));
@@ -102,7 +124,7 @@ public final class Producer {
      * @return the acknowledgement: the events are now as safe as the server's {@code redis.fsync} makes them
      * @throws TidemarkException if the events were refused ({@code stored} is {@code NO}), or if the deadline passed and nobody knows
      *     whether they were stored ({@code UNKNOWN})
-     * @throws IllegalStateException if an earlier append is in doubt
+     * @throws IllegalStateException if an earlier append is in doubt, and {@link #keepSending} wasn't called
      */
     public Appended append(List<NewEvent> events) {
         return append(events, Expect.anything());
@@ -164,7 +186,8 @@ public final class Producer {
     /**
      * Appends as {@link #append(List)}, without waiting for the acknowledgement. Only a full {@link TidemarkClient.Builder#bufferBytes
      * buffer} makes the caller wait. A refused call doesn't stop later ones. While the producer is in doubt, they fail with
-     * {@link TidemarkException#IN_DOUBT}.
+     * {@link TidemarkException#IN_DOUBT}, so a program that doesn't look at the futures needs {@link #keepSending}. Failures that nobody
+     * looks at are logged within 5 s, and then once a minute.
      *
      * @return the outcome. One thread of the client completes all futures, those of a producer in order, so keep callbacks short. Cancelling
      *     doesn't stop the append

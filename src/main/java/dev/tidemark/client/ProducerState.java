@@ -19,12 +19,18 @@ import org.jspecify.annotations.Nullable;
 /** The numbers and the doubt of a {@link Producer}, and the tries of its batches. Used in the turn of its {@link CallQueue}. */
 final class ProducerState {
     private static final String IN_DOUBT = "an earlier append is in doubt: resend() or abandon() it first";
+    private static final String FENCED = "urn:tidemark:problem:producer_fenced";
+    private static final String SEQ_GAP = "urn:tidemark:problem:seq_gap";
+    /** An older append isn't resent unasked. After 15 minutes, a stream with many producers may forget one, and would store twice. */
+    private static final Duration RESEND_WITHIN = Duration.ofMinutes(10);
 
     final GenerationWatch generation;
     private final Writing writing;
     private final AppendWay way;
     private final String stream;
     private final String id;
+    /** True if the user has chosen the id, which another run may have under the next epoch. */
+    private final boolean isNamed;
     /** The beginning of each head in a shared request. */
     private final String head;
     /** For each thread, its last call if that shared an append and has no known outcome. Also used outside of the turn. */
@@ -35,14 +41,18 @@ final class ProducerState {
     private Map<String, String> lifetimes = Map.of();
     private HttpRequest.Builder template;
     private boolean warnedOfLifetime;
+    private boolean keepsSending;
     private long epoch;
     private long seq;
     private @Nullable AppendBatch open;
+    /** The time at which the tries of {@link #open} began. */
+    private long openedNs;
 
-    ProducerState(Writing writing, String stream, String id, long epoch, long seq) {
+    ProducerState(Writing writing, String stream, String id, boolean isNamed, long epoch, long seq) {
         this.writing = writing;
         this.stream = stream;
         this.id = id;
+        this.isNamed = isNamed;
         this.epoch = epoch;
         this.seq = seq;
         way = new AppendWay(writing.nodes, writing.lanes, stream);
@@ -59,6 +69,10 @@ final class ProducerState {
     void lifetime(String setting, String value) {
         lifetimes = Http.with(lifetimes, setting, value);
         template = template(lifetimes);
+    }
+
+    void keepSending() {
+        keepsSending = true;
     }
 
     long seq() {
@@ -86,27 +100,55 @@ final class ProducerState {
      * @return false if the calls must be sent again, in smaller batches
      */
     boolean store(AppendBatch batch, Lanes.@Nullable Part shared) {
-        if (open != null) {
+        AppendBatch doubted = open;
+        if (doubted != null && !keepsSending) {
             TidemarkException unsent = TidemarkException.of(TidemarkException.IN_DOUBT, IN_DOUBT, false, null)
-                    .with(Stored.NO, "");
+                    .with(Stored.NO, ", or use keepSending()");
             batch.calls.forEach(
                     call -> call.failure = call.sent == null ? new IllegalStateException(IN_DOUBT) : unsent);
             return true;
         }
+        long beganNs = writing.nodes.time.nowNs();
         Acknowledgement acknowledgement;
         try {
             refuseIfOverdue(batch, shared);
-            acknowledgement = send(batch, shared);
+            if (doubted != null) {
+                settle(doubted);
+            }
+            acknowledgement = sendPastALoss(batch, shared);
         } catch (TidemarkException e) {
             if (batch.splitsAt(e)) {
                 return false;
             }
-            open = e.stored() == Stored.UNKNOWN ? batch : null;
+            if (e.stored() == Stored.UNKNOWN) {
+                open = batch;
+                openedNs = beganNs;
+            }
             batch.failed(e);
             return true;
         }
         batch.first.warning = acknowledged(batch, acknowledgement);
         return true;
+    }
+
+    /** A server that has lost the last appends, as after a restore, refuses all further numbers of their epoch. */
+    private Acknowledgement sendPastALoss(AppendBatch batch, Lanes.@Nullable Part shared) {
+        try {
+            return send(batch, shared);
+        } catch (TidemarkException e) {
+            if (!keepsSending || !e.type().equals(SEQ_GAP)) {
+                throw e;
+            }
+            warnAside("stream '" + stream + "' has lost appends that were acknowledged: " + e.detail());
+            nextEpoch();
+            return send(batch, null);
+        }
+    }
+
+    /** The receiver may append, so it doesn't run in the turn. */
+    private void warnAside(String warning) {
+        Consumer<String> receiver = warn;
+        var unused = Nodes.aside(() -> receiver.accept(warning));
     }
 
     /** Without this, each batch of a full buffer would wait for an absent server anew. */
@@ -193,6 +235,34 @@ final class ProducerState {
 
     boolean inDoubt() {
         return open != null || unsettled.containsKey(Thread.currentThread());
+    }
+
+    /**
+     * Resends the append in doubt, or else abandons it.
+     *
+     * @throws TidemarkException for the batch that waits, if the doubt stays
+     */
+    private void settle(AppendBatch doubted) {
+        if (writing.nodes.time.nowNs() - openedNs < RESEND_WITHIN.toNanos()) {
+            try {
+                Runnable warning = acknowledged(doubted, send(doubted, null));
+                if (warning != null) {
+                    var unused = Nodes.aside(warning);
+                }
+                return;
+            } catch (TidemarkException e) {
+                if (e.type().equals(FENCED)) {
+                    // A higher epoch could shut out the run that has taken over.
+                    open = null;
+                    return;
+                }
+                if (e.type().equals(TidemarkException.INTERRUPTED) || (isNamed && e.retryable())) {
+                    throw e.with(Stored.NO, "; this append waited for an earlier one that is in doubt");
+                }
+            }
+        }
+        open = null;
+        nextEpoch();
     }
 
     /** The batch that this thread must settle; null if another thread has done that. */

@@ -16,7 +16,7 @@ final class Reasons {
 
     /** A reason in the form that the server takes: its first 200 bytes, with spaces for control characters. */
     static String plain(String reason) {
-        String plain = reason.replaceAll("[\\p{Cc}\\p{Cf}\\p{Cs}\\p{Zl}\\p{Zp}]", " ");
+        String plain = oneLine(reason);
         int end = 0;
         for (int bytes = 0; end < plain.length(); end = plain.offsetByCodePoints(end, 1)) {
             int c = plain.codePointAt(end);
@@ -26,6 +26,11 @@ final class Reasons {
             }
         }
         return plain.substring(0, end);
+    }
+
+    /** A text with spaces for its control characters. */
+    static String oneLine(String text) {
+        return text.replaceAll("[\\p{Cc}\\p{Cf}\\p{Cs}\\p{Zl}\\p{Zp}]", " ");
     }
 
     static String time(Duration time) {

@@ -62,7 +62,8 @@ final class SendBuffer {
     private final long bytesMax;
     private final Duration deadline;
     private final Time time;
-    private final UnseenFailures unseen = new UnseenFailures();
+    private final FailureLog log = new FailureLog();
+    private final UnseenFailures unseen = new UnseenFailures(log);
     private final BlockingQueue<Runnable> ended = new LinkedBlockingQueue<>();
     /** Held while a caller waits for room, so that small calls don't starve a large one. */
     private final ReentrantLock entrance = new ReentrantLock(true);
@@ -109,8 +110,7 @@ final class SendBuffer {
             throw new IllegalStateException("the client is closed");
         }
         if (notifier == null) {
-            Thread atExit = new Thread(this::warnOfUnsent, "tidemark-exit");
-            unlessExiting(() -> Runtime.getRuntime().addShutdownHook(atExit));
+            ExitHook atExit = new ExitHook(this::warnOfUnsent);
             Thread thread = new Thread(() -> notifyWhileOpen(atExit), "tidemark-send");
             thread.setDaemon(false);
             thread.start();
@@ -191,27 +191,22 @@ final class SendBuffer {
         }
     }
 
-    private void notifyWhileOpen(Thread atExit) {
+    private void notifyWhileOpen(ExitHook atExit) {
         boolean goesOn = true;
         while (goesOn) {
             goesOn = notifyNext() || !retires();
         }
-        unlessExiting(() -> Runtime.getRuntime().removeShutdownHook(atExit));
-        unseen.warnOnce(
-                message -> System.getLogger(Producer.class.getName()).log(System.Logger.Level.WARNING, message));
+        atExit.remove();
     }
 
-    private synchronized boolean retires() {
+    /** Stays for a warning that is due, because the loggers end with the program. */
+    private boolean retires() {
+        return !log.hasNews() && retiresIfIdle();
+    }
+
+    private synchronized boolean retiresIfIdle() {
         notifier = open.isEmpty() ? null : notifier;
         return notifier == null;
-    }
-
-    private static void unlessExiting(Runnable change) {
-        try {
-            change.run();
-        } catch (IllegalStateException exiting) {
-            // The hooks run already.
-        }
     }
 
     /** Writes to standard error, because loggers shut down at the same time. */
@@ -229,6 +224,6 @@ final class SendBuffer {
                     + " unacknowledged events, the first for stream '" + unsent.get(0).producer.stream()
                     + "'; call close() first");
         }
-        unseen.warnOnce(message -> System.err.println("tidemark: " + message));
+        log.writeRest();
     }
 }

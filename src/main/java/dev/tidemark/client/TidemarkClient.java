@@ -19,7 +19,6 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
-import java.util.UUID;
 import java.util.function.Function;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
@@ -214,7 +213,7 @@ public final class TidemarkClient implements AutoCloseable {
 
     /** A new producer for a stream, under a random id. The first append creates the stream, if the server allows that. */
     public Producer producer(String stream) {
-        return producer(stream, "client-" + UUID.randomUUID(), 0);
+        return new Producer(writing, stream, null, 0, 0, joins);
     }
 
     /**
@@ -245,7 +244,7 @@ public final class TidemarkClient implements AutoCloseable {
         if (epoch < 0 || seq < 0) {
             throw new IllegalArgumentException("epochs and numbers begin at 0");
         }
-        return new Producer(writing, stream, id, epoch, seq, joining);
+        return new Producer(writing, stream, Objects.requireNonNull(id), epoch, seq, joining);
     }
 
     /** Does {@link Producer#flush} for all producers of this client. */

@@ -5,7 +5,6 @@ import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.function.Consumer;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -30,6 +29,7 @@ final class UnseenFailures {
 
         long count;
         long mayBeStored;
+        boolean isRaised;
 
         Tally(Object key) {
             this.key = key;
@@ -43,21 +43,32 @@ final class UnseenFailures {
 
     /** Watches one call. */
     final class Watch {
+        private final boolean isLogged = !FailureLog.isWriting();
         private boolean isSeen;
         private @Nullable Tally tally;
         private @Nullable Failure failure;
 
         void failed(Producer producer, RuntimeException why) {
             synchronized (UnseenFailures.this) {
-                if (!isSeen) {
-                    boolean hasPlace = tallies.size() < PRODUCERS_MAX || tallies.containsKey(producer);
-                    failure = new Failure(producer.stream(), why);
-                    tally = tallies.computeIfAbsent(hasPlace ? producer : UnseenFailures.this, Tally::new);
-                    tally.add(failure, 1);
-                    if (tally.kept.size() < KEPT_MAX) {
-                        tally.kept.add(failure);
-                    }
+                if (isSeen) {
+                    return;
                 }
+                boolean hasPlace = tallies.size() < PRODUCERS_MAX || tallies.containsKey(producer.key);
+                failure = new Failure(producer.stream(), why);
+                tally = tallies.computeIfAbsent(hasPlace ? producer.key : UnseenFailures.this, Tally::new);
+                tally.add(failure, 1);
+                if (tally.kept.size() < KEPT_MAX) {
+                    tally.kept.add(failure);
+                }
+            }
+            if (isLogged) {
+                log.add(producer.stream(), why, this::isUnseen);
+            }
+        }
+
+        private boolean isUnseen() {
+            synchronized (UnseenFailures.this) {
+                return !isSeen && tally != null && !tally.isRaised;
             }
         }
 
@@ -77,9 +88,14 @@ final class UnseenFailures {
         }
     }
 
+    private final FailureLog log;
+
     // guarded by this
     private final Map<Object, Tally> tallies = new LinkedHashMap<>();
-    private boolean warned;
+
+    UnseenFailures(FailureLog log) {
+        this.log = log;
+    }
 
     Watch watch() {
         return new Watch();
@@ -89,24 +105,14 @@ final class UnseenFailures {
     synchronized void raise(@Nullable Producer producer) {
         List<Tally> raised = producer == null
                 ? List.copyOf(tallies.values())
-                : Stream.ofNullable(tallies.get(producer)).toList();
+                : Stream.ofNullable(tallies.get(producer.key)).toList();
         if (!raised.isEmpty()) {
-            raised.forEach(tally -> tallies.remove(tally.key));
+            for (Tally tally : raised) {
+                tallies.remove(tally.key);
+                tally.isRaised = true;
+            }
             throw summary(raised);
         }
-    }
-
-    /** Warns a program that may never flush. Only once, because a log handler may send too. */
-    void warnOnce(Consumer<String> warn) {
-        String message;
-        synchronized (this) {
-            if (warned || tallies.isEmpty()) {
-                return;
-            }
-            warned = true;
-            message = String.valueOf(summary(List.copyOf(tallies.values())).getMessage());
-        }
-        warn.accept(message);
     }
 
     private static RuntimeException summary(List<Tally> failed) {

@@ -78,6 +78,17 @@ class ProgramEndIT {
     }
 
     @Test
+    void theEndOfMainLogsTheFailures() throws InterruptedException {
+        try (FakeServer refusing = new FakeServer()) {
+            refusing.answer(request -> FakeServer.Answer.problem(403, "\"detail\":\"no right\""));
+            String output = outputOf(refusing.url(), "refused");
+            assertTrue(
+                    output.matches("(?s).*WARNING: sends have failed unseen: \\d+ to 'refused' .403 no right.*"),
+                    output);
+        }
+    }
+
+    @Test
     void aHandlerThatExitsKeepsItsFinishedWork() throws InterruptedException {
         String output = outputOf(SERVER.url(), "handler");
         assertEquals(
