@@ -1,6 +1,8 @@
 package dev.tidemark.client;
 
+import dev.tidemark.client.wire.SilenceTimeout;
 import dev.tidemark.client.wire.SizedResponse;
+import dev.tidemark.client.wire.UserInfo;
 import java.io.IOException;
 import java.io.InputStream;
 import java.net.ConnectException;
@@ -178,12 +180,12 @@ final class Http {
      * @throws TidemarkException if no answer comes, or the answer isn't a success
      */
     HttpResponse<byte[]> call(HttpRequest.Builder request, Duration within) {
-        return succeeded(send(request.timeout(within), WholeBody.handler(within), credentials.isRenewable()));
+        return succeeded(send(request, within, WholeBody.handler(within), credentials.isRenewable()));
     }
 
     /** The same as {@link #call}, but a refused token fails. So this thread never waits for the user's supplier. */
     HttpResponse<byte[]> callWithoutRenewal(HttpRequest.Builder request, Duration within) {
-        return succeeded(send(request.timeout(within), WholeBody.handler(within), false));
+        return succeeded(send(request, within, WholeBody.handler(within), false));
     }
 
     private HttpResponse<byte[]> succeeded(HttpResponse<byte[]> response) {
@@ -232,7 +234,7 @@ final class Http {
     /** The same as {@link #open}, with the answer's head. */
     HttpResponse<InputStream> begin(
             HttpRequest.Builder request, Duration headWithin, HttpResponse.BodyHandler<InputStream> handler) {
-        HttpResponse<InputStream> response = send(request.timeout(headWithin), handler, credentials.isRenewable());
+        HttpResponse<InputStream> response = send(request, headWithin, handler, credentials.isRenewable());
         if (response.statusCode() / 100 == 2) {
             return response;
         }
@@ -273,7 +275,13 @@ final class Http {
     }
 
     private TidemarkException refusal(HttpResponse<?> head, byte[] body) {
-        return TidemarkException.ofAnswer(head.statusCode(), retryAfterMs(head.headers()), body, throughProxy());
+        String redirect = head.headers()
+                .firstValue("Location")
+                .filter(location -> head.statusCode() / 100 == 3)
+                .map(location -> ", a redirect to " + Reasons.plain(UserInfo.removed(location)))
+                .orElse("");
+        return TidemarkException.ofAnswer(
+                head.statusCode(), retryAfterMs(head.headers()), body, redirect + throughProxy());
     }
 
     /** Words that name the proxy of this server's requests; empty without one. */
@@ -293,10 +301,11 @@ final class Http {
     }
 
     /** Sends a request, and once more if its token is refused and can be renewed. */
-    private <T> HttpResponse<T> send(HttpRequest.Builder request, HttpResponse.BodyHandler<T> handler, boolean renews) {
+    private <T> HttpResponse<T> send(
+            HttpRequest.Builder request, Duration headWithin, HttpResponse.BodyHandler<T> handler, boolean renews) {
         try {
             String token = credentials.current();
-            HttpResponse<T> response = client().send(addressed(request, token), handler);
+            HttpResponse<T> response = sendOnce(request, token, headWithin, handler);
             if (response.statusCode() != 401 || !renews) {
                 return response;
             }
@@ -304,12 +313,25 @@ final class Http {
                 unread.close();
             }
             credentials.renew(token);
-            return client().send(addressed(request, credentials.current()), handler);
+            return sendOnce(request, credentials.current(), headWithin, handler);
         } catch (IOException e) {
             throw lost(e);
         } catch (InterruptedException e) {
             throw interrupted(e);
         }
+    }
+
+    /** Leaves the time limit to the client where that spares the body. This is cheaper: see {@link Nodes#SENDERS}. */
+    private <T> HttpResponse<T> sendOnce(
+            HttpRequest.Builder request,
+            @Nullable String token,
+            Duration headWithin,
+            HttpResponse.BodyHandler<T> handler)
+            throws IOException, InterruptedException {
+        HttpClient with = client();
+        return with instanceof SilenceTimeout || (ownClient && !HeadWait.JDK_LIMITS_THE_BODY)
+                ? with.send(addressed(request.timeout(headWithin), token), handler)
+                : HeadWait.send(with, addressed(request, token), handler, headWithin);
     }
 
     // ---- failures

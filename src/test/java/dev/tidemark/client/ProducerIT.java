@@ -247,6 +247,7 @@ class ProducerIT {
         answers(moved, moved, Answer.json(200, "{\"events\":[],\"next\":null,\"complete\":true}"));
         TidemarkException end = assertThrows(TidemarkException.class, () -> producer.append(NewEvent.json("1")));
         assertEquals(List.of(301, Stored.NO), List.of(end.status(), end.stored()));
+        assertTrue(end.getMessage().endsWith("301, a redirect to " + server.url() + "/moved"), end::getMessage);
 
         HttpClient follows = HttpClient.newBuilder()
                 .followRedirects(HttpClient.Redirect.ALWAYS)

@@ -1,5 +1,6 @@
 package dev.tidemark.cli.terminal;
 
+import dev.tidemark.client.wire.SilenceTimeout;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.InputStream;
@@ -40,7 +41,7 @@ import org.jspecify.annotations.Nullable;
  * An HTTP client over {@link HttpURLConnection}. The JDK's new client needs more processor time to start than all the rest of a short
  * command. Any thread; each answer is read by a thread of its own, no faster than its subscriber asks.
  */
-final class LeanHttpClient extends HttpClient {
+final class LeanHttpClient extends HttpClient implements SilenceTimeout {
     private static final int CHUNK_BYTES = 16 << 10;
     /** Longest wait for more of an answer, for requests without a time of their own. Servers send a heartbeat much sooner. */
     private static final Duration SILENCE_MAX = Duration.ofSeconds(60);
