@@ -40,6 +40,10 @@ import org.junit.jupiter.api.io.TempDir;
 class AppendIT {
     private static final Answer BUSY =
             Answer.problem(503, "\"title\":\"Unavailable\",\"retryable\":true,\"stored\":\"no\",\"detail\":\"away\"");
+    private static final Answer GAP =
+            Answer.problem(409, "\"type\":\"urn:tidemark:problem:seq_gap\",\"expected_seq\":1,\"stored\":\"no\"");
+    private static final Answer FINISHED =
+            Answer.problem(409, "\"type\":\"urn:tidemark:problem:finished\",\"stored\":\"no\"");
 
     private final FakeServer server = new FakeServer();
     private final List<String> stored = new CopyOnWriteArrayList<>();
@@ -428,6 +432,34 @@ class AppendIT {
         server.startAgain();
         Waiting.await().until(() -> !command.isAlive());
         assertEquals(List.of("1", "2"), stored);
+    }
+
+    @Test
+    void aFollowedFileStartsAgainAfterTheServerHasLostRequests() throws IOException {
+        List<String> lines = numbered(2_500);
+        String log = file(text(lines));
+        server.answer(request -> request.producer().endsWith(" 2") ? FINISHED : keep(request));
+        assertEquals(1, new Run().at(server, "append", "s", "--follow-file", log));
+        Files.writeString(Path.of(log), text(lines) + "\"ends the run\"\n");
+        server.answer(request ->
+                request.producer().endsWith(" 2") ? GAP : request.body().contains("ends") ? FINISHED : keep(request));
+        assertEquals(1, run.at(server, "append", "s", "--follow-file", log));
+        assertEquals(lines.size(), stored.size(), run::err);
+    }
+
+    @Test
+    void aRunThatGoesOnForeverPassesRequestsThatTheServerHasLost() {
+        server.answer(request ->
+                server.requests().size() > 4 ? FINISHED : request.producer().endsWith(" 2") ? GAP : keep(request));
+        List<String> lines = numbered(2_500);
+        assertEquals(
+                0,
+                run.input(text(lines)).at(server, "append", "s", "--retry-for", "forever", "--expire-after", "1h"),
+                run::err);
+        assertEquals(lines, stored);
+        assertTrue(run.err().contains("the server has lost the lines of the last request"), run::err);
+        Request last = server.requests().get(3);
+        assertTrue(last.producer().endsWith(" 0 1") && last.uri().contains("expire_after"), last::uri);
     }
 
     @Test

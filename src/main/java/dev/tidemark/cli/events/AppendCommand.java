@@ -110,8 +110,8 @@ public final class AppendCommand extends StreamCommand {
             new FollowFileRun(client, stream, rules(), retry, terminal, log, place).run();
             return;
         }
-        AppendRun run = new AppendRun(
-                client, made -> conditions.of(end.of(AppendRun.newProducer(made, stream))), rules(), retry, terminal);
+        AppendRun run = new AppendRun(client, stream, rules(), retry, terminal);
+        run.configure(producer -> conditions.of(end.of(producer)));
         run.expect(conditions.first());
         run.finishWith(end.reason(file != null));
         InputFile input = new InputFile(file(), terminal);

@@ -20,6 +20,7 @@ import java.util.Set;
 import java.util.UUID;
 import java.util.function.Function;
 import java.util.function.Supplier;
+import java.util.function.UnaryOperator;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
@@ -48,10 +49,12 @@ public final class AppendRun {
             Set.of("urn:tidemark:problem:body_changed", "urn:tidemark:problem:seq_expired");
 
     private static final String FINISHED = "urn:tidemark:problem:finished";
+    private static final String SEQ_GAP = "urn:tidemark:problem:seq_gap";
 
     private final TidemarkClient client;
     private final InputAdvice advice;
     private Producer producer;
+    private UnaryOperator<Producer> options = UnaryOperator.identity();
     private Expect expect = Expect.anything();
     private boolean repeating;
     private final Terminal terminal;
@@ -98,8 +101,14 @@ public final class AppendRun {
         this.retry = retry;
     }
 
-    static Producer newProducer(TidemarkClient client, String stream) {
+    private static Producer newProducer(TidemarkClient client, String stream) {
         return client.producer(stream, "tidemark-append-" + UUID.randomUUID(), 0);
+    }
+
+    /** Sets the options of the producer, and of each one that takes its place. */
+    void configure(UnaryOperator<Producer> with) {
+        options = with;
+        producer = with.apply(producer);
     }
 
     /** Sets the reason with which the stream is finished once all input is stored; null for no finish. Any thread. */
@@ -333,10 +342,12 @@ public final class AppendRun {
                 return;
             } catch (TidemarkException e) {
                 if (repeating && NUMBER_USED.contains(e.type())) {
-                    producer = client.producer(producer.stream(), producer.id(), 0, producer.seq() + 1)
-                            .onWarning(terminal::note);
+                    continueAt(producer.seq() + 1);
                     underWay = null;
                     return;
+                }
+                if (passesLoss(e)) {
+                    continue;
                 }
                 if (!outlasts(e)) {
                     underWay = e.stored() == Stored.UNKNOWN ? batch : null;
@@ -346,6 +357,29 @@ public final class AppendRun {
                 Terminal.pause(REFUSED_PAUSE_MS);
             }
         }
+    }
+
+    private void continueAt(long seq) {
+        producer = options.apply(client.producer(producer.stream(), producer.id(), 0, seq))
+                .onWarning(terminal::note);
+    }
+
+    /**
+     * True if the run goes on at the number that the server expects. A server that has lost the last requests, as after a restore, refuses
+     * any higher one. So a run that goes on forever would never store again, and neither would the restart of a followed file.
+     */
+    private boolean passesLoss(TidemarkException refused) {
+        String expected = String.valueOf(refused.field("expected_seq"));
+        if (!refused.type().equals(SEQ_GAP) || !(repeating || retry.isForever()) || !expected.matches("\\d{1,18}")) {
+            return false;
+        }
+        long lost = producer.seq() - Long.parseLong(expected);
+        if (lost > 0) {
+            terminal.note("the server has lost the lines of the last " + (lost == 1 ? "request" : lost + " requests")
+                    + " that it had acknowledged; going on with the next lines");
+            continueAt(Long.parseLong(expected));
+        }
+        return lost > 0;
     }
 
     private void stored(Batch batch, Appended appended) {
