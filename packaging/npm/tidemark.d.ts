@@ -47,6 +47,8 @@ export interface Problem {
   message?: string;
   /** After an append: `unknown` if the events may have been stored. `yes` only with `sameStream`, if they are in a new stream. */
   stored?: 'no' | 'unknown' | 'yes';
+  /** After an append to one stream: its name. */
+  stream?: string;
   /** After a failed condition: the stream's end. */
   cursor?: string;
   /** From `read` without `onGap`: the missing events. */
@@ -170,7 +172,7 @@ export interface FollowOptions extends ReadOptions {
 export interface AppendOptions extends ServerOptions {
   /** No further try begins after this time. 30,000 by default, and 0 for a single try. */
   deadlineMs?: number;
-  /** Lets the request outlive its page, as a beacon does. It leaves at once, so it may overtake earlier calls. Browsers allow 64 kB. */
+  /** Lets the request outlive its page, as a beacon does. It leaves at once, so it may overtake earlier calls. Above 64 KiB for all open ones, it is an ordinary request. */
   keepalive?: boolean;
   /** Finishes the stream behind the events, with this reason of up to 200 bytes. */
   finish?: string | false | null;

@@ -567,6 +567,44 @@ export async function theQueueHasLimitsOfSizeAndTimeAndKeepaliveSkipsIt({ append
   await append(stream, 'x'.repeat(10_000), small);
 }
 
+export async function keepaliveStaysWithinTheBrowsersLimit({ append, tail }, stream, { direct }) {
+  const options = { ...direct, keepalive: true };
+  let asked = [];
+  let isTakenByOthers = false;
+  const noting = (fetch, address, request) => {
+    if (request.method === 'POST') asked.push(Boolean(request.keepalive));
+    return request.keepalive && isTakenByOthers ? Promise.reject(new TypeError('Failed to fetch')) : fetch(address, request);
+  };
+  const askedFor = async (...values) => {
+    asked = [];
+    await replacing(globalThis, 'fetch', noting, () => Promise.all(values.map(value => append(stream, value, options))));
+    return asked;
+  };
+  const warnings = await warningsOf(async () => {
+    same(await askedFor('x'.repeat(70_000)), [false]);
+    same(await askedFor('ü'.repeat(35_000)), [false]);
+    same(await askedFor('x'.repeat(40_000), 'y'.repeat(40_000), 'z'), [true, false, true]);
+    same((await askedFor('x'.repeat(40_000)))[0], true);
+    isTakenByOthers = true;
+    same(await askedFor('beside a beacon'), [true, false]);
+  });
+  same(warnings.map(warning => warning.includes('64 KiB')), [true]);
+  same((await tail(stream, 9, direct)).events.length, 7);
+}
+
+export async function aFailureThatNobodyHandlesReachesTheRuntime({ append, appendMany, finish }, stream, { direct }) {
+  await finish(stream, 'done', direct);
+  const unhandled = () => new Promise(resolve => {
+    if (globalThis.process) globalThis.process.once('unhandledRejection', resolve);
+    else globalThis.addEventListener('unhandledrejection', event => resolve(event.reason), { once: true });
+  });
+  append(stream, 1, direct);
+  const failure = await unhandled();
+  same([failure.stream, kindOf(failure)], [stream, 'finished']);
+  appendMany([{ stream, data: 1 }], direct);
+  same((await unhandled()).failed[0].stream, stream);
+}
+
 export async function nullCountsAsAbsent({ append, appendAll, consume, finish, follow, tail }, stream, { direct }) {
   await append(stream, 0, { ...direct, finish: null, expireAfter: null, deadlineMs: null, ifMatch: null, token: null });
   await appendAll(stream, [1], { ...direct, finish: false, contentType: null });

@@ -1,5 +1,6 @@
 // Sends the events of one or more calls as one request, and gives each call its own outcome.
 import { cursorWithin, sameGeneration } from './cursors.js';
+import { withKeepalive } from './keepalive.js';
 import { NDJSON } from './payloads.js';
 import { errorOf, PROBLEM } from './problems.js';
 import { addressOf, ANSWER_MS, ask, redirectOf } from './requests.js';
@@ -114,9 +115,12 @@ async function postBatch({ stream, routes }, calls, headers) {
   if (ifMatch !== undefined) headers['If-Match'] = `"${`${ifMatch}`.replaceAll('"', '')}"`;
   if (ifEmpty) headers['If-None-Match'] = '*';
   const signal = AbortSignal.timeout(ANSWER_MS + Math.ceil(calls.reduce((sum, call) => sum + call.bytes, 0) / SLOW_BYTES_PER_MS));
-  const answer = await ask(address, token, { method: 'POST', headers, body, signal, keepalive });
-  if (headers['Producer-Id']) routes.noteSupport(answer);
-  return acknowledgementIn(answer);
+  const post = async (keepalive = false) => {
+    const answer = await ask(address, token, { method: 'POST', headers, body, signal, keepalive });
+    if (headers['Producer-Id']) routes.noteSupport(answer);
+    return acknowledgementIn(answer);
+  };
+  return keepalive ? withKeepalive(calls[0], post) : post();
 }
 
 /**

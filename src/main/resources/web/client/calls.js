@@ -124,7 +124,7 @@ export class Call {
   }
 
   /**
-   * Rejects with a copy of the failure, which other calls may share.
+   * Rejects with a copy of the failure, which other calls may share. The runtime logs a rejection that nobody handles.
    *
    * @param {unknown} failure
    * @param {Api.Problem['stored']} stored
@@ -134,7 +134,7 @@ export class Call {
     const shared = asError(failure);
     const message = lastMessageOf(shared) + (stored === 'unknown' ? '; the events may have been stored' : '');
     const error = new (shared instanceof TypeError ? TypeError : Error)(message, 'cause' in shared ? { cause: shared.cause } : {});
-    this.settle(Promise.reject(Object.assign(error, shared, { message, stored })));
+    this.settle(Promise.reject(Object.assign(error, shared, { message, stored, stream: this.#stream })));
   }
 }
 

@@ -64,6 +64,8 @@ class JavaScriptIT {
             "unawaitedAppendsKeepTheirOrderAndTheirOwnCursors",
             "aBadCallFailsAlone",
             "theQueueHasLimitsOfSizeAndTimeAndKeepaliveSkipsIt",
+            "keepaliveStaysWithinTheBrowsersLimit",
+            "aFailureThatNobodyHandlesReachesTheRuntime",
             "nullCountsAsAbsent",
             "bytesNeedATypeAndJoinAgain",
             "conditionsHoldOverLostAnswers",
