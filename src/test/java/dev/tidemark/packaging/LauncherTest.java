@@ -8,8 +8,11 @@ import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -58,6 +61,43 @@ class LauncherTest {
         assertTrue(flags(17, Map.of(), "serve").contains("-XX:GCTimeRatio=6"));
         assertFalse(flags(17, Map.of("JDK_JAVA_OPTIONS", "-XX:GCTimeRatio=20"), "serve")
                 .contains("GCTimeRatio=6"));
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"serve", "--version"})
+    void eachFlagThatAUserNamesIsLeftOutAndNoOther(String command) throws Exception {
+        List<String> ours = ownFlags(flags(25, Map.of(), command));
+        assertTrue(ours.size() >= 5, ours::toString);
+        for (String flag : ours) {
+            String users = flag.contains("=") ? flag.replaceFirst("=.*", "=7") : flag.replace("-XX:+", "-XX:-");
+            if (flag.matches(".*(IHOP|Occupancy|SerialGC).*")) {
+                // These have rules of their own.
+                continue;
+            }
+            Path file = Files.writeString(dir.resolve("options"), "# -XX:GCTimeRatio=1\n" + users + "\n");
+            for (Map<String, String> environment : List.of(
+                    Map.of("JDK_JAVA_OPTIONS", "-Xmx1g " + users + " -Da=*"),
+                    Map.of("JAVA_TOOL_OPTIONS", users),
+                    Map.of("JDK_JAVA_OPTIONS", "@" + file),
+                    Map.of("JAVA_TOOL_OPTIONS", "-XX:VMOptionsFile=" + file))) {
+                List<String> expected = new ArrayList<>(ours);
+                expected.remove(flag);
+                List<String> given = new ArrayList<>(ownFlags(flags(25, environment, command)));
+                Stream.of(expected, given).forEach(list -> list.remove("-XX:+UseSerialGC"));
+                assertEquals(expected, given, environment::toString);
+            }
+        }
+    }
+
+    /** The JVM's flags in the last call, without the paths in them. */
+    private static List<String> ownFlags(String calls) {
+        return Stream.of(calls.lines()
+                        .reduce((first, second) -> second)
+                        .orElseThrow()
+                        .split(" "))
+                .filter(word -> word.startsWith("-XX:") || word.startsWith("--sun"))
+                .map(word -> word.replaceFirst("=/.*", "=FILE"))
+                .toList();
     }
 
     /** A PATH that begins with these scripts, by name. */
