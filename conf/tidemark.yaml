@@ -225,7 +225,7 @@ shutdown_timeout: 30s
 tier:
   # none, file:///path, or s3://bucket/prefix?region=eu-central-1. For a service other than AWS, add &endpoint=https://host and, if it wants
   # that, &path_style=true. Credentials are found as by the AWS tools: environment variables, ~/.aws, or the role of the machine.
-  # Each server needs a prefix of its own.
+  # &ca=FILE trusts the authorities in that PEM file instead of Java's. Each server needs a prefix of its own.
   url: none
   # An archived event is uploaded within this time. 1s to 24h.
   max_lag: 5m

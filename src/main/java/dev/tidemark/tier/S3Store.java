@@ -14,11 +14,13 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
+import javax.net.ssl.TrustManager;
 import software.amazon.awssdk.auth.credentials.DefaultCredentialsProvider;
 import software.amazon.awssdk.core.checksums.RequestChecksumCalculation;
 import software.amazon.awssdk.core.checksums.ResponseChecksumValidation;
@@ -58,6 +60,9 @@ final class S3Store implements ObjectStore {
     /** One client for each service. Each has threads and a login of its own, and a node opens stores whenever it gets a shard. */
     private static final Map<String, S3Client> CLIENTS = new ConcurrentHashMap<>();
 
+    /** The buckets whose last deletion has only hidden its object. All stores of a process in one bucket share that. */
+    private static final Set<String> VERSIONED = ConcurrentHashMap.newKeySet();
+
     private final StoreUrl url;
     private final Duration silenceMax;
 
@@ -83,18 +88,15 @@ final class S3Store implements ObjectStore {
     private S3Client client() {
         BlockingCalls.check();
         return CLIENTS.computeIfAbsent(
-                url.region() + " " + url.endpoint() + " " + url.pathStyle() + " " + silenceMax, service -> newClient());
+                url.region() + " " + url.endpoint() + " " + url.pathStyle() + " " + url.ca() + " " + silenceMax,
+                service -> newClient());
     }
 
     private S3Client newClient() {
         System.getProperties().putIfAbsent(KEPT_CONNECTIONS, Integer.toString(2 * SideBySide.THREADS));
-        SdkHttpClient http = UrlConnectionHttpClient.builder()
-                .connectionTimeout(CONNECT_MAX)
-                .socketTimeout(silenceMax)
-                .build();
         S3ClientBuilder builder = S3Client.builder()
                 .region(region())
-                .httpClient(new SilenceLimit(http, silenceMax, Clock.system()))
+                .httpClient(new SilenceLimit(newHttpClient(), silenceMax, Clock.system()))
                 .credentialsProvider(DefaultCredentialsProvider.builder().build())
                 // Other stores than S3 itself refuse the newer checksums. All know Content-MD5.
                 .requestChecksumCalculation(RequestChecksumCalculation.WHEN_REQUIRED)
@@ -105,6 +107,24 @@ final class S3Store implements ObjectStore {
             builder.endpointOverride(url.endpoint());
         }
         return builder.build();
+    }
+
+    private SdkHttpClient newHttpClient() {
+        UrlConnectionHttpClient.Builder http =
+                UrlConnectionHttpClient.builder().connectionTimeout(CONNECT_MAX).socketTimeout(silenceMax);
+        if (url.ca() != null) {
+            try {
+                TrustManager[] trust = Authorities.trusting(url.ca());
+                http.tlsTrustManagersProvider(() -> trust);
+            } catch (IOException e) {
+                throw new UncheckedIOException(e.getMessage(), e);
+            }
+        }
+        return http.build();
+    }
+
+    static boolean keepsVersions(StoreUrl url) {
+        return VERSIONED.contains(url.serviceAndBucket());
     }
 
     /** The region of the URL or of the environment. Most other services have none, and take the first region of AWS in a signature. */
@@ -240,7 +260,12 @@ final class S3Store implements ObjectStore {
     public void delete(String name) throws IOException {
         var unused = call("delete " + name, client -> {
             try {
-                return client.deleteObject(object -> object.bucket(url.bucket()).key(url.prefix() + name)) != null;
+                Boolean isHidden = client.deleteObject(
+                                object -> object.bucket(url.bucket()).key(url.prefix() + name))
+                        .deleteMarker();
+                return Boolean.TRUE.equals(isHidden)
+                        ? VERSIONED.add(url.serviceAndBucket())
+                        : VERSIONED.remove(url.serviceAndBucket());
             } catch (S3Exception e) {
                 // Google Cloud Storage answers so if the object is gone already.
                 if (e.statusCode() == 404 && !code(e).equals("NoSuchBucket")) {

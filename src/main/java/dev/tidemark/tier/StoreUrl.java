@@ -26,6 +26,7 @@ import org.jspecify.annotations.Nullable;
  * @param region region of AWS; null to take that of the environment
  * @param endpoint address of a service other than AWS's own; null for AWS
  * @param pathStyle true if the bucket stands in the path instead of the host name
+ * @param ca a file with the authorities to trust, in PEM; null for those of the JDK
  */
 public record StoreUrl(
         String written,
@@ -34,12 +35,13 @@ public record StoreUrl(
         String prefix,
         @Nullable String region,
         @Nullable URI endpoint,
-        boolean pathStyle) {
+        boolean pathStyle,
+        @Nullable Path ca) {
     /** The allowed form, in words. */
     public static final String FORM =
-            "file:///path, or s3://bucket/prefix with region=…, endpoint=https://… and path_style=true behind a ? as needed";
+            "file:///path, or s3://bucket/prefix with region=…, endpoint=https://…, path_style=true and ca=FILE after a ? as needed";
 
-    private static final Set<String> OPTIONS = Set.of("region", "endpoint", "path_style");
+    private static final Set<String> OPTIONS = Set.of("region", "endpoint", "path_style", "ca");
 
     /** @throws IllegalArgumentException saying what is wrong and what is allowed */
     public static StoreUrl parse(String text) {
@@ -51,7 +53,7 @@ public record StoreUrl(
         }
         String path = url.getPath() == null ? "" : url.getPath();
         if ("file".equals(url.getScheme()) && path.startsWith("/") && url.getAuthority() == null) {
-            return new StoreUrl(text, Path.of(path), "", "", null, null, false);
+            return new StoreUrl(text, Path.of(path), "", "", null, null, false, null);
         }
         if (!"s3".equals(url.getScheme()) || url.getAuthority() == null || url.getUserInfo() != null) {
             throw wrong(text, "isn't the address of a store");
@@ -62,6 +64,10 @@ public record StoreUrl(
         if (endpoint != null && !endpoint.matches("https?://[^/\\s]+/?")) {
             throw wrong(text, "has an endpoint that isn't http://host or https://host");
         }
+        String ca = options.get("ca");
+        if (ca != null && (ca.isEmpty() || (endpoint != null && endpoint.startsWith("http:")))) {
+            throw wrong(text, "has a ca without a file, or without https");
+        }
         return new StoreUrl(
                 text,
                 null,
@@ -69,7 +75,8 @@ public record StoreUrl(
                 prefix.isEmpty() ? "" : prefix + "/",
                 options.get("region"),
                 endpoint == null ? null : URI.create(endpoint),
-                Boolean.parseBoolean(options.getOrDefault("path_style", "false")));
+                Boolean.parseBoolean(options.getOrDefault("path_style", "false")),
+                ca == null ? null : Path.of(ca));
     }
 
     /**
@@ -107,7 +114,7 @@ public record StoreUrl(
         return store.replaceAll("/+$", "") + "/" + folder + url.substring(store.length());
     }
 
-    /** The address in one spelling, whatever the order of its options and the slashes at its end. */
+    /** The address in one spelling, whatever the order of its options and the slashes at its end. The authorities are no part of it. */
     public String normalized() {
         if (directory != null) {
             return directory.normalize().toUri().toString().replaceAll("(?<=[^/])/$", "");
@@ -120,6 +127,11 @@ public record StoreUrl(
 
     private String service() {
         return Objects.toString(endpoint, "").replaceFirst("/$", "");
+    }
+
+    /** Tells a bucket from all others. */
+    String serviceAndBucket() {
+        return service() + " " + bucket;
     }
 
     /** True if both are buckets of one service. */
@@ -145,6 +157,15 @@ public record StoreUrl(
         return parent == null || Files.exists(path)
                 ? path.toRealPath()
                 : real(parent).resolve(path.getFileName()).normalize();
+    }
+
+    /** A warning if the last deletion of this process has shown that the bucket keeps deleted objects; else empty. Any thread. */
+    public String warning() {
+        return directory == null && S3Store.keepsVersions(this)
+                ? "the bucket '" + bucket
+                        + "' keeps old versions, so erased events and deleted streams stay in it: use a bucket"
+                        + " without versions, or expire them with a lifecycle rule"
+                : "";
     }
 
     /** The store. Nothing is asked yet. */

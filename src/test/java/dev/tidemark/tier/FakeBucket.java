@@ -48,6 +48,8 @@ public final class FakeBucket implements AutoCloseable {
     public volatile BiPredicate<String, String> hangs = (kind, name) -> false;
 
     volatile boolean ignoresRanges;
+    /** True to respond to deletions as a bucket with versions does. */
+    volatile boolean keepsVersions;
 
     private final AtomicInteger underWay = new AtomicInteger();
     private final CountDownLatch closed = new CountDownLatch(1);
@@ -87,6 +89,9 @@ public final class FakeBucket implements AutoCloseable {
                 get(exchange, objects.get(name));
             } else {
                 objects.remove(name);
+                if (keepsVersions) {
+                    exchange.getResponseHeaders().set("x-amz-delete-marker", "true");
+                }
                 exchange.sendResponseHeaders(204, -1);
             }
         } finally {

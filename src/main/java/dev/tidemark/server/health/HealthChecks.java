@@ -13,6 +13,7 @@ import dev.tidemark.shard.ShardFigures;
 import dev.tidemark.stream.FoldStatus;
 import dev.tidemark.stream.LiveStream;
 import dev.tidemark.stream.StreamSnapshot;
+import dev.tidemark.tier.StoreUrl;
 import dev.tidemark.tier.sync.TierSync;
 import java.util.ArrayList;
 import java.util.List;
@@ -22,6 +23,7 @@ import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
 /** The named checks of {@code /health/ready}. Any thread. */
 public final class HealthChecks implements Health {
@@ -36,6 +38,7 @@ public final class HealthChecks implements Health {
     private final boolean clockIsATests;
     private final BooleanSupplier stopping;
     private final boolean isQueueOffByDefault;
+    private final @Nullable StoreUrl store;
     private final long startedMs;
     /** The last result of each check by name, which tells since when the check has its status. */
     private final Map<String, Check> last = new ConcurrentHashMap<>();
@@ -57,6 +60,8 @@ public final class HealthChecks implements Health {
                 && configuration.get(ConfigurationKey.ARCHIVE_BLOCKS)
                 && configuration.get(ConfigurationKey.ARCHIVE_YOUNG_BYTES) == ConfigurationKey.YOUNG_DEFAULT;
         this.shard = shard;
+        String url = configuration.textOrNull(ConfigurationKey.TIER_URL);
+        this.store = url == null ? null : StoreUrl.parse(url);
         this.metricsOf = configuration.get(ConfigurationKey.METRICS_STREAMS);
         this.accessWarnings = accessWarnings;
         this.processMetrics = processMetrics;
@@ -99,7 +104,7 @@ public final class HealthChecks implements Health {
         }
         TierSync tier = shard.tier();
         if (tier != null) {
-            checks.add(warned("tier", List.of(tier.warning())));
+            checks.add(warned("tier", List.of(tier.warning(), store == null ? "" : store.warning())));
         } else if (!shard.interim().get().isEmpty()) {
             checks.add(warned("tier", List.of(shard.interim().get())));
         }
