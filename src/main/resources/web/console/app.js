@@ -9,6 +9,7 @@ import { ServerScreen } from './server.js';
 import { StreamScreen } from './stream.js';
 import { StreamsScreen } from './streams.js';
 import { troubleNotice, watchTrouble } from './trouble.js';
+import { visible, visibleView } from './visible.js';
 
 /** The tide moves by itself, so the page is drawn again this often. */
 const TIDE_MS = 250;
@@ -30,7 +31,7 @@ function draw() {
     drawing = true;
     requestAnimationFrame(() => {
       drawing = false;
-      render(page(), root);
+      render(visibleView(page()), root);
       screen.drawn?.();
       focus();
     });
@@ -55,7 +56,7 @@ function open() {
     scrollTo(0, 0);
   }
   screen.go(now);
-  document.title = [now.stream ?? SCREENS.get(now.screen)?.title, 'Tidemark'].filter(Boolean).join(' · ');
+  document.title = visible([now.stream ?? SCREENS.get(now.screen)?.title, 'Tidemark'].filter(Boolean).join(' · '));
   draw();
 }
 

@@ -2,6 +2,7 @@
 
 import { fieldsOf, stringOf } from './json.js';
 import { paintedToken } from './painted.js';
+import { visible } from './visible.js';
 
 const COLUMNS_MAX = 16;
 /** In characters. The last column also takes the room that is left. */
@@ -51,7 +52,7 @@ export class Columns {
     const fields = fieldsOf(json);
     for (const [key, { path }] of fields) {
       if (!this.#widths.has(key) && this.#widths.size < COLUMNS_MAX) {
-        const name = path.join('.');
+        const name = visible(path.join('.'));
         this.#widths.set(key, Math.min(WIDTH_MAX, name.length));
         this.head.append(cell(name));
       }
@@ -61,7 +62,7 @@ export class Columns {
       if (!field) {
         return cell('');
       }
-      const shown = (field.kind === 'string' ? stringOf(field.text) || '""' : field.text).replace(/[\n\r\t]/g, ' ');
+      const shown = visible((field.kind === 'string' ? stringOf(field.text) || '""' : field.text).replace(/[\n\r\t]/g, ' '));
       this.#widths.set(key, Math.max(width, Math.min(WIDTH_MAX, shown.length)));
       return cell(paintedToken(field, shown));
     });

@@ -2,6 +2,7 @@
 
 import { tokensOf } from './json.js';
 import { conditionOf } from './query.js';
+import { visible } from './visible.js';
 
 /** The rest of a long text stays plain, because each colour costs time. */
 const TOKENS_MAX = 1500;
@@ -14,8 +15,8 @@ const TOKENS_MAX = 1500;
  */
 export function paintedToken(token, shown = token.text) {
   const span = document.createElement('span');
-  const condition = conditionOf(token);
-  span.textContent = shown;
+  const condition = visible(conditionOf(token) ?? '');
+  span.textContent = visible(shown);
   span.className = `json-${token.kind}${condition ? ' value' : ''}`;
   if (condition) {
     span.dataset.condition = condition;
@@ -25,7 +26,7 @@ export function paintedToken(token, shown = token.text) {
 }
 
 /**
- * The same text, character for character, in colours.
+ * The same text in colours, with its invisible characters as escapes.
  *
  * @param {string} json may be cut
  */
@@ -38,11 +39,11 @@ export function painted(json) {
       break;
     }
     if (token.kind !== 'open' && token.kind !== 'close') {
-      all.append(json.slice(end, token.start), paintedToken(token));
+      all.append(visible(json.slice(end, token.start)), paintedToken(token));
       end = token.start + token.text.length;
     }
   }
-  all.append(json.slice(end));
+  all.append(visible(json.slice(end)));
   return all;
 }
 

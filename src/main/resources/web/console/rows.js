@@ -7,6 +7,7 @@ import { pace } from './pace.js';
 import { ROWS } from './pages.js';
 import { painted } from './painted.js';
 import { narrow } from './searchbox.js';
+import { visible } from './visible.js';
 
 /** Old rows go in one step, because each step moves all that stay, and that is dear. */
 const KEPT = 300;
@@ -277,7 +278,7 @@ function newRow(message) {
   time.textContent = at === undefined ? (id ?? '') : Date.now() - at < DAY_MS ? clock(at) : dateTime(at);
   const text = document.createElement('span');
   text.className = 'across';
-  text.textContent = id ? payload.slice(0, SHOWN).replace(/[\n\r]/g, ' ') : missing(message);
+  text.textContent = id ? visible(payload.slice(0, SHOWN).replace(/[\n\r]/g, ' ')) : missing(message);
   node.append(time, text);
   return { node, id, cursor, provisional, message, unpainted: isJson ? text : null };
 }
