@@ -176,6 +176,17 @@ class ProductGuidesIT {
             assertEquals("Hello\n", shell.run("""
                     curl -H "Authorization: Bearer $(curl 127.0.0.1:%d/token)" "$TIDEMARK_URL/v1/tails?prefix=chat/0" | grep -oE 'Hello|Spam'
                     """.formatted(port)));
+
+            assertEquals(
+                    "chat/7/messages\nchat/9/messages\n404\nno such room",
+                    shell.run("""
+                    token=$(curl '127.0.0.1:%1$d/token?user=visitor')
+                    curl -H "Authorization: Bearer $token" $TIDEMARK_URL/v1/streams | grep -oE 'chat/[^"]+'
+                    curl -H "Authorization: Bearer $token" -o /dev/null -w '%%{http_code}\\n' $TIDEMARK_URL/v1/streams/chat%%2F70%%2Fmessages/events
+                    curl '127.0.0.1:%1$d/say?user=visitor' -d '{"room":"chat/70","text":"In"}'; echo
+                    """.formatted(port)).strip());
+            browser.openAt("http://127.0.0.1:" + port + "/?user=visitor");
+            awaitTitle(browser, "2 rooms on 1, guest: One, guest: Two, guest: Three");
         }
     }
 
