@@ -6,7 +6,7 @@ import io.vertx.core.Future;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** After an erasure, looks through the postponed events that others wait for. Erased ones are due at once, so that a take drops them. One event loop. */
+/** After an erasure, looks through the postponed events that others wait for: for their turn, or for a place in a full group. Erased ones are due at once, so that a take drops them. One event loop. */
 final class ErasedJobs {
     private static final int IDS_AT_ONCE = 100;
 
@@ -26,8 +26,13 @@ final class ErasedJobs {
 
     boolean hasWork() {
         return !group.scheduled.isEmpty()
-                && (group.keys != null || group.settings.ordered())
+                && (group.keys != null || group.settings.ordered() || reached != null || isFull())
                 && (reached != null || erasures != ledger.source.erasures() || !group.mayBeErased.isEmpty());
+    }
+
+    /** True if no later job can be delivered until a scheduled one leaves. */
+    boolean isFull() {
+        return group.roomToSchedule() == 0;
     }
 
     /** Reads some events. Never fails: those that can't be read keep their time. */

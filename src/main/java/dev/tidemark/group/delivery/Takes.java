@@ -334,7 +334,7 @@ final class Takes {
         if (stop != null) {
             return stop(next, stop, ahead.hasEventsWithin(stop));
         }
-        if (!hasNews && away == null && next.waits() && erased.hasWork()) {
+        if (!hasNews && away == null && (next.waits() || (erased.isFull() && !next.overdue)) && erased.hasWork()) {
             return read(take, erased::step);
         }
         if (!hasNews) {
