@@ -4,6 +4,7 @@ import dev.tidemark.cli.terminal.CommandFailure;
 import dev.tidemark.cli.terminal.ServerOptions;
 import dev.tidemark.cli.terminal.Terminal;
 import dev.tidemark.client.wire.JsonFields;
+import dev.tidemark.event.id.Problem;
 import java.util.Locale;
 import java.util.Map;
 
@@ -38,14 +39,14 @@ final class AllGroups {
     private static String row(JsonFields group) {
         long behind = group.number("behind", -1);
         return line(
-                group.text("stream", ""),
-                group.text("group", ""),
+                Problem.visible(group.text("stream", "")),
+                Problem.visible(group.text("group", "")),
                 group.number("consumer_count", 0),
                 behind < 0 ? "-" : Long.toString(behind),
                 group.number("pending", 0),
                 group.number("dead", 0),
                 group.number("missed", 0),
-                group.text("trouble", ""));
+                Problem.visible(group.text("trouble", "")));
     }
 
     private static String line(Object... columns) {

@@ -13,8 +13,9 @@ final class GroupList {
     private GroupList() {}
 
     static String groups(List<GroupStatus> groups, boolean wide) {
-        int width =
-                groups.stream().mapToInt(group -> group.info().name().length()).reduce("GROUP".length(), Math::max);
+        int width = groups.stream()
+                .mapToInt(group -> Problem.visible(group.info().name()).length())
+                .reduce("GROUP".length(), Math::max);
         String form = "%-" + width + "s  %9s  %10s  %6s  %8s  %8s  %8s%s\n";
         StringBuilder table = new StringBuilder(String.format(
                 Locale.ROOT,
@@ -32,7 +33,7 @@ final class GroupList {
             table.append(String.format(
                     Locale.ROOT,
                     form,
-                    group.name(),
+                    Problem.visible(group.name()),
                     group.consumerCount(),
                     group.behind().isPresent() ? Long.toString(group.behind().getAsLong()) : "-",
                     StreamList.age(group.behindMs().orElse(-1)),
@@ -41,7 +42,7 @@ final class GroupList {
                     group.missed(),
                     (wide ? more(status) : keyRemark(status))
                             + scheduleRemark(status)
-                            + (group.trouble().isEmpty() ? "" : "  " + group.trouble())));
+                            + (group.trouble().isEmpty() ? "" : "  " + Problem.visible(group.trouble()))));
         }
         return table.toString();
     }
@@ -94,11 +95,12 @@ final class GroupList {
                 event.state(),
                 Long.toString(event.deliveries()),
                 StreamList.age(event.idleMs()),
-                event.consumer(),
+                Problem.visible(event.consumer()),
                 event.state().equals("scheduled")
                         ? "due in " + StreamList.age(listed.dueInMs().orElse(0))
-                        : event.reason(),
-                (keyed ? keyColumn(listed.key().orElse("-")) : "") + (wide ? listed.lastFailure() : ""));
+                        : Problem.visible(event.reason()),
+                (keyed ? keyColumn(listed.key().orElse("-")) : "")
+                        + (wide ? Problem.visible(listed.lastFailure()) : ""));
     }
 
     private static String keyColumn(String key) {

@@ -276,7 +276,7 @@ final class GroupsCommand implements Runnable {
     }
 
     private void print(Named named, String outcome) {
-        terminal.print(named.group + ": " + outcome + "\n");
+        terminal.print(Problem.visible(named.group + ": " + outcome) + "\n");
         terminal.flush();
     }
 }

@@ -5,6 +5,7 @@ import dev.tidemark.access.TokensFile;
 import dev.tidemark.cli.terminal.CollectionHint;
 import dev.tidemark.cli.terminal.CommandFailure;
 import dev.tidemark.cli.terminal.Terminal;
+import dev.tidemark.event.id.Problem;
 import dev.tidemark.event.settings.Units;
 import dev.tidemark.runtime.Clock;
 import dev.tidemark.server.config.Configuration;
@@ -133,11 +134,15 @@ final class TokenCommand implements Runnable {
             Rights rights = token.rights();
             String expires =
                     token.expiresMs() == Long.MAX_VALUE ? "" : "  expires " + Instant.ofEpochMilli(token.expiresMs());
-            terminal.print(token.name() + (rights.admin() ? "  admin" : "") + (rights.metrics() ? "  metrics" : "")
-                    + (rights.read().isEmpty() ? "" : "  read " + names(rights.read()))
-                    + (rights.write().isEmpty() ? "" : "  write " + names(rights.write()))
-                    + (rights.consume().isEmpty() ? "" : "  consume " + names(rights.consume()))
-                    + (rights.manage().isEmpty() ? "" : "  manage " + names(rights.manage())) + expires + "\n");
+            terminal.print(Problem.visible(token.name()
+                            + (rights.admin() ? "  admin" : "")
+                            + (rights.metrics() ? "  metrics" : "")
+                            + (rights.read().isEmpty() ? "" : "  read " + names(rights.read()))
+                            + (rights.write().isEmpty() ? "" : "  write " + names(rights.write()))
+                            + (rights.consume().isEmpty() ? "" : "  consume " + names(rights.consume()))
+                            + (rights.manage().isEmpty() ? "" : "  manage " + names(rights.manage()))
+                            + expires)
+                    + "\n");
         }
         terminal.flush();
         if (!leftOut.isEmpty()) {

@@ -317,7 +317,7 @@ final class VerifyCommand implements Callable<Integer> {
         terminal.clearProgress();
         boolean named = event == null || what.contains(event);
         terminal.print((checked.isEmpty() ? "" : checked + ": ") + kind + ": "
-                + (file == null || file.isEmpty() ? "" : file + ": ") + (named ? "" : event + ": ")
+                + (file == null || file.isEmpty() ? "" : Problem.visible(file) + ": ") + (named ? "" : event + ": ")
                 + what.replaceAll("\\p{Cntrl}+", " ") + "\n");
         terminal.flush();
     }

@@ -6,16 +6,16 @@ import dev.tidemark.client.wire.JsonFields;
 import dev.tidemark.client.wire.JsonText;
 import dev.tidemark.event.ContentType;
 import dev.tidemark.event.id.Problem;
-import java.nio.ByteBuffer;
+import java.io.ByteArrayOutputStream;
 import java.nio.charset.StandardCharsets;
 
 /** Forms in which an event is printed, without a line end. */
 enum EventForm {
-    /** The event as the server gives it. */
+    /** The event as the server gives it, on one line. */
     json {
         @Override
         byte[] print(Event event) {
-            return event.json();
+            return onOneLine(event.json());
         }
     },
     /** The payload's bytes as they came in. */
@@ -48,7 +48,7 @@ enum EventForm {
             byte[] token = data == null ? fields.raw("text") : data;
             // Control characters could drive the terminal. JSON escapes those below U+0020 already.
             String shown = token != null
-                    ? new String(token, StandardCharsets.UTF_8)
+                    ? new String(onOneLine(token), StandardCharsets.UTF_8).replace('\t', ' ')
                     : ContentType.isText(event.contentType())
                             ? JsonText.quote(event.text())
                             : "(" + event.payload().length + " bytes)";
@@ -63,14 +63,27 @@ enum EventForm {
 
     abstract byte[] print(Event event);
 
-    /** The same with the stream: as the first field of JSON, or before a tab. */
+    /** The same with the stream: as the first field of JSON, or before a tab. Each line of a payload has it, so none seems to be of another. */
     byte[] print(String stream, Event event) {
         String name = this == json ? "{\"stream\":" + JsonText.quote(stream) + "," : Problem.visible(stream) + "\t";
         byte[] head = name.getBytes(StandardCharsets.UTF_8);
-        ByteBuffer rest = ByteBuffer.wrap(print(event)).position(this == json ? 1 : 0);
-        return ByteBuffer.allocate(head.length + rest.remaining())
-                .put(head)
-                .put(rest)
-                .array();
+        byte[] rest = print(event);
+        ByteArrayOutputStream lines = new ByteArrayOutputStream(head.length + rest.length);
+        for (int from = this == json ? 1 : 0, at = from; at <= rest.length; at++) {
+            if (at == rest.length || rest[at] == '\n') {
+                lines.writeBytes(head);
+                lines.write(rest, from, Math.min(at + 1, rest.length) - from);
+                from = at + 1;
+            }
+        }
+        return lines.toByteArray();
+    }
+
+    /** Puts spaces in the place of line breaks, as a read of lines does. JSON has them only between its tokens. */
+    private static byte[] onOneLine(byte[] json) {
+        for (int i = 0; i < json.length; i++) {
+            json[i] = json[i] == '\n' || json[i] == '\r' ? (byte) ' ' : json[i];
+        }
+        return json;
     }
 }

@@ -18,6 +18,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Locale;
 import java.util.function.Supplier;
+import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
@@ -39,7 +40,7 @@ public final class Terminal {
     private static final int ANSWER_BYTES_MAX = 1_000;
     private static final long PROGRESS_EVERY_NS = 200_000_000;
 
-    private static final Pattern CONTROLS = Pattern.compile("[\\p{Cc}&&[^\\n\\t]]");
+    private static final Pattern CELL = Pattern.compile("[^\\n\\t]+");
 
     private final InputStream in;
     private final OutputStream out;
@@ -150,10 +151,9 @@ public final class Terminal {
 
     /** The text with its control characters escaped as in JSON, so that JSON keeps its meaning. */
     private static byte[] escaped(byte[] bytes) {
-        String text = CONTROLS.matcher(new String(bytes, StandardCharsets.UTF_8))
-                .replaceAll(
-                        found -> String.format("\\\\u%04x", (int) found.group().charAt(0)));
-        return Problem.visible(text).getBytes(StandardCharsets.UTF_8);
+        return CELL.matcher(new String(bytes, StandardCharsets.UTF_8))
+                .replaceAll(cell -> Matcher.quoteReplacement(Problem.visible(cell.group())))
+                .getBytes(StandardCharsets.UTF_8);
     }
 
     /** A name or a message of others as a part of one line: with {@code ?} for each control character. */

@@ -186,10 +186,12 @@ public final class Problem extends RuntimeException {
         return HIDDEN.indexOf(c) >= 0;
     }
 
-    /** The text with hidden characters written as in JSON: <code>&#92;u202e</code>. */
+    /** The text for one line or cell, with control and hidden characters written as in JSON: <code>&#92;u202e</code>. */
     public static String visible(String text) {
         StringBuilder shown = new StringBuilder();
-        text.chars().forEach(c -> shown.append(isHidden((char) c) ? String.format("\\u%04x", c) : (char) c));
+        text.chars()
+                .forEach(c -> shown.append(
+                        Character.isISOControl(c) || isHidden((char) c) ? String.format("\\u%04x", c) : (char) c));
         return shown.toString();
     }
 }
