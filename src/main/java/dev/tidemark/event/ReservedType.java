@@ -1,7 +1,9 @@
 package dev.tidemark.event;
 
+import java.util.List;
+
 /**
- * The stored types of the events that only the server writes. Each is a JSON type with a parameter, and the JSON types of users are stored
+ * The stored types of the events that only the server writes, or an import brings back. Each is a JSON type with a parameter, and the JSON types of users are stored
  * without any. Users see the type without its parameter.
  */
 public final class ReservedType {
@@ -19,6 +21,12 @@ public final class ReservedType {
 
     public static boolean is(String type) {
         return Finish.is(type) || isNotice(type) || isErased(type);
+    }
+
+    /** True if an import has a blank or a notice, which need {@link StoredFormat#ERASURES}. */
+    public static boolean areImported(List<NewEvent> events) {
+        return events.get(0).importId() != null
+                && events.stream().anyMatch(event -> isErased(event.type()) || isNotice(event.type()));
     }
 
     public static boolean isNotice(String type) {

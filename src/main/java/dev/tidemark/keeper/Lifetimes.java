@@ -4,6 +4,7 @@ import dev.tidemark.catalog.StreamRecord;
 import dev.tidemark.event.ExpectedEnd;
 import dev.tidemark.event.Finish;
 import dev.tidemark.event.NewEvent;
+import dev.tidemark.event.ReservedType;
 import dev.tidemark.event.StoredFormat;
 import dev.tidemark.event.id.Problem;
 import dev.tidemark.event.id.StreamName;
@@ -268,6 +269,11 @@ public final class Lifetimes {
     @Nullable
     Future<Void> prepare(KeeperStream stream, List<NewEvent> events) {
         doubted.written(stream);
+        if (ReservedType.areImported(events) && stream.entry.record().storedFormat() < StoredFormat.ERASURES) {
+            return streams.catalog
+                    .revise(stream.entry, record -> record.withEventsFormat(StoredFormat.ERASURES))
+                    .compose(marked -> Objects.requireNonNullElseGet(prepare(stream, events), Future::succeededFuture));
+        }
         if (Finish.ends(events) && stream.entry.record().storedFormat() < StoredFormat.LIFETIMES) {
             Problem refusal = stream.refusalOfFinish();
             return refusal == null ? renewLifetime(stream, 0, 0) : Future.failedFuture(refusal);

@@ -7,8 +7,10 @@ import dev.tidemark.cli.terminal.Terminal;
 import dev.tidemark.client.TidemarkClient;
 import dev.tidemark.client.wire.JsonFields;
 import dev.tidemark.client.wire.JsonText;
+import dev.tidemark.event.ReservedType;
 import dev.tidemark.event.chunk.ByteScan;
 import dev.tidemark.event.id.Position;
+import dev.tidemark.event.json.ImportedType;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.charset.StandardCharsets;
@@ -161,11 +163,14 @@ public final class ExportCommand extends StreamCommand {
             return line(members);
         }
         byte[] exact = payload(event);
-        if (exact.length == data.length && !ByteScan.hasLineBreak(exact, 0, exact.length)) {
+        boolean looksErased = !fields.isTrue("erased")
+                && ReservedType.isErased(ImportedType.of(fields.text("content_type", ""), data));
+        if (exact.length == data.length && !ByteScan.hasLineBreak(exact, 0, exact.length) && !looksErased) {
             members.add("\"data\":" + new String(data, StandardCharsets.UTF_8));
             return line(members);
         }
-        // White space around the value, or between its lines, would get lost.
+        // White space around the value, or between its lines, would get lost. And an import would take such data for a
+        // blank.
         if (!fields.has("content_type")) {
             members.add("\"content_type\":\"application/json\"");
         }

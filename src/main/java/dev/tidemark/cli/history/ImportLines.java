@@ -6,6 +6,7 @@ import dev.tidemark.client.wire.JsonText;
 import dev.tidemark.event.ContentType;
 import dev.tidemark.event.Finish;
 import dev.tidemark.event.NewEvent;
+import dev.tidemark.event.ReservedType;
 import dev.tidemark.event.chunk.ByteScan;
 import dev.tidemark.event.id.EventId;
 import dev.tidemark.event.id.Problem;
@@ -179,7 +180,9 @@ public final class ImportLines {
             return (members + "\"finish\":" + JsonText.quote(Finish.reasonOf(payload)) + "}")
                     .getBytes(StandardCharsets.UTF_8);
         }
-        if (!event.type().equals(ContentType.JSON) || !isBareValue(payload)) {
+        if (ReservedType.is(event.type())) {
+            members += "\"content_type\":" + JsonText.quote(ReservedType.shown(event.type())) + ",";
+        } else if (!event.type().equals(ContentType.JSON) || !isBareValue(payload)) {
             members += "\"content_type\":" + JsonText.quote(event.type()) + ",\"base64\":\""
                     + Base64.getEncoder().encodeToString(payload) + "\"}";
             return members.getBytes(StandardCharsets.UTF_8);

@@ -30,7 +30,9 @@ import org.jspecify.annotations.Nullable;
  *  {"finish": "reason"}                                the {@link Finish} of the stream; with time and id at most
  * </pre>
  *
- * In a body for many streams, each envelope also has {@code "stream": "name"}, and none has an id.
+ * With an id and {@code data}, a blank or a notice is stored as one: see {@link ImportedType}.
+ *
+ * <p>In a body for many streams, each envelope also has {@code "stream": "name"}, and none has an id.
  *
  * <p>An export's {@code redis_id} is passed over, and so is an optional key whose value is null. Other keys and repeated ones are refused. One thread, one body.
  */
@@ -151,7 +153,9 @@ public final class EnvelopeReader {
         }
         Span payload = Objects.requireNonNull(values.get(key));
         String type = type(key);
-        return new NewEvent(payload(key, payload, type), type, time(), id(), line, false);
+        byte[] sent = payload(key, payload, type);
+        boolean isExported = key == Key.DATA && values.containsKey(Key.ID);
+        return new NewEvent(sent, isExported ? ImportedType.of(type, sent) : type, time(), id(), line, false);
     }
 
     private void checkForMany(int start) {
