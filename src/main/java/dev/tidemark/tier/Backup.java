@@ -45,7 +45,7 @@ public final class Backup {
     /** The folders of members that were opened, by their numbers. */
     private final Map<Integer, Backup> members = new TreeMap<>();
 
-    /** The journals that the backup has of the server's streams, by the names of those. */
+    /** The journals that the backup has of the server's streams, by their own names. */
     private final Map<StreamName, List<StreamRecord>> journals = new HashMap<>();
 
     /** True if the backup is known to have the mark for blocks. */
@@ -58,6 +58,8 @@ public final class Backup {
 
         private long records;
         private Position through = Position.ZERO;
+        /** The horizon in the record that this run has brought. */
+        private Position erased = Position.ZERO;
     }
 
     private Backup(ObjectStore store) {
@@ -114,8 +116,7 @@ public final class Backup {
         for (StreamRecord record : records) {
             StreamName name = record.id().name();
             if (name.isJournal() && names.contains(name.owner())) {
-                journals.computeIfAbsent(name.owner(), first -> new ArrayList<>())
-                        .add(record);
+                journals.computeIfAbsent(name, first -> new ArrayList<>()).add(record);
             } else {
                 bury(record);
             }
@@ -123,12 +124,13 @@ public final class Backup {
     }
 
     /**
-     * Notes which journal one of the server's {@link #streams} has. Its other journals are marked as deleted.
+     * Notes which journal one of the server's {@link #streams} has. Others of that name are marked as deleted.
      *
+     * @param name of the stream's journal of groups, or of its checkpoints; the stream's own name stands for the first
      * @param present null if the stream has none
      */
-    public void journal(StreamName stream, @Nullable StreamId present) throws IOException {
-        for (StreamRecord record : journals.getOrDefault(stream, List.of())) {
+    public void journal(StreamName name, @Nullable StreamId present) throws IOException {
+        for (StreamRecord record : journals.getOrDefault(name.isJournal() ? name : name.journal(), List.of())) {
             if (!record.id().equals(present)) {
                 bury(record);
             }
@@ -153,10 +155,12 @@ public final class Backup {
 
     /** Stores the record of a stream, the content of its {@code stream.json}, unless the newest one is the same. */
     public void record(StreamId stream, String record) throws IOException {
-        if (!idIn(record).equals(stream)) {
+        StreamRecord parsed = RecordText.parse(record);
+        if (!parsed.id().equals(stream)) {
             throw new IOException("this isn't the record of " + stream + ": it was just made anew");
         }
         Known known = known(StreamObjects.of(stream));
+        known.erased = parsed.erasure().through();
         if (known.record == null || !StreamObjects.text(store, known.record).equals(record)) {
             add(known, StreamObjects.of(stream), record);
         }
@@ -238,7 +242,7 @@ public final class Backup {
                 }
                 checkContinues(stream, checked, file);
                 beforeStoring.run();
-                noteHole(stream, known.through, checked);
+                noteHole(stream, known, checked);
                 store.put(
                         StreamObjects.of(stream)
                                 .segment(new StreamObjects.Range(known.through, through, StreamObjects.EPOCH)),
@@ -302,17 +306,19 @@ public final class Backup {
         return segment;
     }
 
-    /** A journal is pruned only behind its snapshots. So its hole is no loss, and the segments before count as pruned too. */
-    private void noteHole(StreamId stream, Position end, Segment next) throws IOException {
+    /** A journal is pruned only behind its snapshots. So its hole is no loss, and the segments before count as pruned too. Erased events are no loss either. */
+    private void noteHole(StreamId stream, Known known, Segment next) throws IOException {
+        Position end = known.through;
         CopiedPages.Start start = CopiedPages.start(SegmentCodec.readBlock(next.packed(0, 1)));
         if (start == null || end.equals(Position.ZERO) || !start.after().isAfter(end)) {
             return;
         }
         if (stream.name().isJournal()) {
             store.putText(StreamObjects.of(stream).pruned(end), "{}\n", Files.createTempFile("tidemark", ".json"));
-        } else {
+        } else if (start.after().isAfter(known.erased)) {
             holes.add(stream.name() + " isn't complete: the server no longer has the events between "
-                    + Restore.shown(stream, end) + " and " + Restore.shown(stream, start.after()));
+                    + Restore.shown(stream, Position.max(end, known.erased)) + " and "
+                    + Restore.shown(stream, start.after()));
         }
     }
 

@@ -156,7 +156,7 @@ public final class BackupCheck {
             Backed stream = member.backed();
             CopiedPages.Start start = stream == null || stream.segments().isEmpty()
                     ? null
-                    : new BackupCheck(member.store()).start(stream.segments());
+                    : Restore.start(member.store(), stream.segments().first());
             begin = start == null ? begin : Position.max(begin, start.after());
         }
         return begin;
@@ -174,7 +174,7 @@ public final class BackupCheck {
         List<String> damage = new ArrayList<>(holes(stream));
         SegmentBlocks blocks = new SegmentBlocks(segments, new SegmentCache(store, CACHE_BYTES));
         CopiedPages pages = new CopiedPages(blocks, id.generation(), -1, segments.through());
-        CopiedPages.Start start = start(segments);
+        CopiedPages.Start start = Restore.start(store, segments.first());
         long events = 0;
         long counted = 0;
         Position first = Position.ZERO;
@@ -241,16 +241,6 @@ public final class BackupCheck {
             at = next.range().through();
         }
         return holes;
-    }
-
-    /** The beginning of the first segment; null if that can't be read. */
-    private CopiedPages.@Nullable Start start(SegmentChain segments) throws IOException {
-        try {
-            Segment first = Segment.open(store, segments.first().object());
-            return CopiedPages.start(first.block(0));
-        } catch (SegmentCodec.Damaged e) {
-            return null;
-        }
     }
 
     /** Number of events that were ever archived, as the last segment tells; {@code unknown} if that can't be read. */

@@ -4,6 +4,7 @@ import dev.tidemark.archive.Archive;
 import dev.tidemark.archive.ArchiveCount;
 import dev.tidemark.archive.ArchiveException;
 import dev.tidemark.archive.ArchiveRebuild;
+import dev.tidemark.archive.CopiedPages;
 import dev.tidemark.archive.StreamRecords;
 import dev.tidemark.archive.data.Disk;
 import dev.tidemark.catalog.RecordText;
@@ -13,6 +14,7 @@ import dev.tidemark.event.id.Position;
 import dev.tidemark.event.id.StreamId;
 import dev.tidemark.event.id.StreamName;
 import dev.tidemark.event.settings.Membership;
+import dev.tidemark.event.settings.Setting;
 import dev.tidemark.event.settings.StreamSettings;
 import dev.tidemark.runtime.Clock;
 import dev.tidemark.tier.segment.Segment;
@@ -406,6 +408,9 @@ public final class Restore {
                     // A backup has ended between the mark and the segment behind it.
                     begin = markBelow(listing, entry.getKey(), all.through());
                 }
+                if (neededMs.applyAsLong(record) == Long.MAX_VALUE) {
+                    begin = Position.max(begin, erasedThrough(record, all));
+                }
                 SegmentChain segments = all.behind(begin);
                 long fromMs = segments.through().ms() - neededMs.applyAsLong(record);
                 Position needed = new Position(Math.max(0, fromMs), 0);
@@ -417,6 +422,40 @@ public final class Restore {
             }
         }
         return new ArrayList<>(newest.values());
+    }
+
+    /**
+     * The end of the first segments of a backup that have only erased events, and so count as pruned. The server removes such events, so the
+     * segment after them may begin with a hole. That is no loss if it lies below the horizon too.
+     */
+    private Position erasedThrough(StreamRecord record, SegmentChain segments) throws IOException {
+        Position horizon = record.erasure().through();
+        for (int i = segments.parts().size() - 1; i >= 0 && !horizon.equals(Position.ZERO); i--) {
+            Part part = segments.parts().get(i);
+            Position after = part.range().after();
+            if (!after.isAfter(horizon) && !after.equals(Position.ZERO) && !isInWindow(record, after, segments)) {
+                CopiedPages.Start start = start(store, part);
+                if (start != null && !start.after().isAfter(horizon)) {
+                    return after;
+                }
+            }
+        }
+        return Position.ZERO;
+    }
+
+    /** A start needs the ordinals of the last acceptance window. */
+    private static boolean isInWindow(StreamRecord record, Position event, SegmentChain segments) {
+        return record.settings().get(Setting.ACCEPTANCE_WINDOW) instanceof Long windowMs
+                && event.ms() > segments.through().ms() - windowMs;
+    }
+
+    /** The beginning of a segment; null if that can't be read. */
+    static CopiedPages.@Nullable Start start(ObjectStore store, Part part) throws IOException {
+        try {
+            return CopiedPages.start(Segment.open(store, part.object()).block(0));
+        } catch (SegmentCodec.Damaged e) {
+            return null;
+        }
     }
 
     /** The highest mark of pruning below a position. */

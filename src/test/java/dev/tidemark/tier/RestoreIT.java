@@ -13,7 +13,9 @@ import dev.tidemark.archive.StreamRecords;
 import dev.tidemark.archive.data.Disk;
 import dev.tidemark.archive.store.StreamArchive;
 import dev.tidemark.archive.store.StreamArchiveIT;
+import dev.tidemark.catalog.RecordText;
 import dev.tidemark.catalog.StreamRecord;
+import dev.tidemark.event.Erasure;
 import dev.tidemark.event.Event;
 import dev.tidemark.event.Limits;
 import dev.tidemark.event.StoredRequest;
@@ -39,6 +41,8 @@ import java.util.TreeMap;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /** Archives go into a backup in a directory and come back from it, also damaged ones. */
 class RestoreIT {
@@ -62,8 +66,12 @@ class RestoreIT {
 
     /** Backs up what is new; returns the number of bytes. */
     private long backUp(StreamArchive archive) throws IOException {
+        return backUp(archive, archive.copy(Position.ZERO).record());
+    }
+
+    private long backUp(StreamArchive archive, String record) throws IOException {
         Backup backup = Backup.open(store());
-        backup.record(archive.id(), archive.copy(Position.ZERO).record());
+        backup.record(archive.id(), record);
         SegmentPacker packer = new SegmentPacker(archive.copy(backup.through(archive.id())));
         ByteArrayOutputStream segment = new ByteArrayOutputStream();
         for (byte[] piece = packer.next(); piece.length > 0; piece = packer.next()) {
@@ -135,6 +143,51 @@ class RestoreIT {
         assertEquals(List.of(), new BackupCheck(store()).unrecorded());
         store().delete(StreamObjects.of(archive.id()).record(StreamObjects.EPOCH, 0));
         assertEquals(1, new BackupCheck(store()).unrecorded().size());
+    }
+
+    /** The server has removed the second and third day between two backups. */
+    @ParameterizedTest
+    @CsvSource({"1,false", "2,false", "3,true", "4,true"})
+    void aHoleBelowTheHorizonIsNoLoss(int erasedDays, boolean isWhole) throws IOException {
+        StreamArchive archive = files.open(dir.resolve("archive"));
+        List<Event> events = new ArrayList<>();
+        for (int day = 0; day < 4; day++) {
+            List<Event> more = Sample.run(day * Sample.DAY_MS, day * 10 + 1, 10);
+            events.addAll(more);
+            ArchiveContract.fold(archive, more);
+            assertTrue(day > 0 || backUp(archive) > 0);
+        }
+        var unused = archive.prune(Position.MAX, 0, 0, Position.MAX);
+        Erasure erasure =
+                Erasure.NONE.raised(events.get(10 * erasedDays - 1).id(), 10L * erasedDays, Position.ZERO, Sample.DAY);
+        assertTrue(backUp(archive, RecordText.file(StreamArchiveIT.RECORD.with(erasure))) > 0);
+
+        ArchivePage page = restore("new");
+        assertEquals(isWhole, holes.isEmpty(), holes::toString);
+        assertEquals(isWhole, check().damage().isEmpty());
+        assertEquals(isWhole, restored.get(0).lost() == 0);
+        assertEquals(isWhole, page.gaps().stream().noneMatch(gap -> gap.reason() == Gap.Reason.LOST));
+        assertEquals(events.get(39).id(), page.events().last());
+    }
+
+    @Test
+    void aDamagedSegmentOfErasedEventsIsNoLoss() throws IOException {
+        StreamArchive archive = files.open(dir.resolve("archive"));
+        ArchiveContract.fold(archive, Sample.run(0, 1, 10));
+        assertTrue(backUp(archive) > 0);
+        Erasure erasure = Erasure.NONE.raised(archive.watermark(), 10, Position.ZERO, Sample.DAY);
+        List<Event> later = Sample.run(Sample.DAY_MS, 11, 10);
+        ArchiveContract.fold(archive, later);
+        assertTrue(backUp(archive, RecordText.file(StreamArchiveIT.RECORD.with(erasure))) > 0);
+        store().delete(store().list("s/").stream()
+                .map(ObjectStore.Stored::name)
+                .filter(name -> name.endsWith(".seg"))
+                .findFirst()
+                .orElseThrow());
+
+        ArchiveContract.assertSame(later, restore("new").events());
+        assertEquals(List.of(), restored.get(0).damage());
+        assertEquals(List.of(), check().damage());
     }
 
     @Test
