@@ -174,6 +174,10 @@ paths:
         '204':
           description: |
             The stream is gone. A new one of this name has a new generation. The key of an adopted stream stays in Redis as it is.
+          headers:
+            Tidemark-Hint:
+              description: Names the collections that keep copies. Percent-encoded UTF-8.
+              schema: {type: string}
         '400': {$ref: '#/components/responses/Problem'}
         '401': {$ref: '#/components/responses/Problem'}
         '404': {$ref: '#/components/responses/Problem'}
@@ -844,6 +848,7 @@ paths:
       parameters:
         - $ref: '#/components/parameters/member'
         - $ref: '#/components/parameters/journal'
+        - $ref: '#/components/parameters/checkpoints'
       responses:
         '200':
           description: Everything up to the watermark is archived.
@@ -899,6 +904,7 @@ paths:
       parameters:
         - $ref: '#/components/parameters/member'
         - $ref: '#/components/parameters/journal'
+        - $ref: '#/components/parameters/checkpoints'
       responses:
         '200':
           description: Progress and findings as the check proceeds. The last line has `type` `end`; without that line, the check was cut off.
@@ -922,6 +928,7 @@ paths:
       parameters:
         - $ref: '#/components/parameters/member'
         - $ref: '#/components/parameters/journal'
+        - $ref: '#/components/parameters/checkpoints'
       responses:
         '200':
           description: Name, generation and the settings that were chosen for the stream.
@@ -984,6 +991,7 @@ paths:
           schema: {type: integer, minimum: 1, maximum: 1000000, default: 1}
         - $ref: '#/components/parameters/member'
         - $ref: '#/components/parameters/journal'
+        - $ref: '#/components/parameters/checkpoints'
       responses:
         '200':
           description: The segment.
@@ -1697,6 +1705,11 @@ components:
       in: query
       description: True for the journal that holds the state of the stream's groups, in place of the stream. 404 if there is none. Not with `member`.
       schema: {type: boolean, default: false}
+    checkpoints:
+      name: checkpoints
+      in: query
+      description: True for the journal that holds a collection's positions in its sources, in place of the stream or member. 404 if there is none. Not with `journal`.
+      schema: {type: boolean, default: false}
     control:
       name: control
       in: query
@@ -2021,7 +2034,7 @@ components:
         finished: {$ref: '#/components/schemas/Finished'}
         missing_members: {$ref: '#/components/schemas/MissingMembers'}
         behind: {type: integer, format: int64, minimum: 1}
-        unread: {type: integer, minimum: 0, maximum: 1000, description: Number of events between the request's cursor and this entry's.}
+        unread: {type: integer, minimum: 0, maximum: 1000, description: "Number of events between the request's cursor and this entry's, with blanks and a finish."}
         cursor: {$ref: '#/components/schemas/Cursor'}
         problem: {$ref: '#/components/schemas/Problem'}
 

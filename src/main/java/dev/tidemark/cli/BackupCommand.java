@@ -22,6 +22,7 @@ import java.io.InputStream;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -57,6 +58,7 @@ final class BackupCommand implements Callable<Integer> {
             converter = PathOption.class)
     private Path directory = Path.of("");
 
+    private final Set<String> collections = new HashSet<>();
     private int failures;
     private long bytesStored;
 
@@ -77,6 +79,9 @@ final class BackupCommand implements Callable<Integer> {
     private int run(TidemarkClient client) {
         Map<StreamId, Integer> streams = new LinkedHashMap<>();
         for (JsonFields stream : StreamsCommand.all(client)) {
+            if (stream.has("collect")) {
+                collections.add(stream.text("stream", ""));
+            }
             Generation generation = Generation.parseOrNull(stream.text("generation", ""));
             if (generation == null) {
                 throw CommandFailure.refused("the server's answer isn't a list of streams");
@@ -139,15 +144,18 @@ final class BackupCommand implements Callable<Integer> {
     }
 
     /**
-     * Copies a stream and its journal. The stream goes first, so that a history that has branched leaves the groups in the backup alone. It
-     * goes again after new records, so that no group has passed an event that the backup lacks.
+     * Copies a stream and its journals. The stream goes first, so that a history that has branched leaves the groups in the backup alone. It
+     * goes again after new records, so that no group or checkpoint has passed an event that the backup lacks.
      */
     private void backUp(Source source, int members, Backup backup) {
         StreamName name = source.id.name();
         Copy stream = new Copy(source, members, backup);
         if (attempt(source.client, name, stream)) {
             long before = bytesStored;
-            attempt(source.client, name.journal(), () -> backUpJournal(source.client, name, backup));
+            attempt(source.client, name.journal(), () -> backUpJournal(source.client, name.journal(), JOURNAL, backup));
+            if (collections.contains(name.value())) {
+                attempt(source.client, name.checkpoints(), () -> backUpCheckpoints(source, members, backup));
+            }
             if (bytesStored > before) {
                 attempt(source.client, name, stream);
             }
@@ -186,25 +194,46 @@ final class BackupCommand implements Callable<Integer> {
         }
     }
 
-    private void backUpJournal(TidemarkClient client, StreamName stream, Backup backup) throws IOException {
+    /** Each member of a collection has checkpoints of its own. */
+    private void backUpCheckpoints(Source collection, int members, Backup backup) throws IOException {
+        for (int i = 0; i < members; i++) {
+            Map<String, String> query = new LinkedHashMap<>(members > 1 ? collection.member(i).query : Map.of());
+            query.put("checkpoints", "true");
+            backUpJournal(
+                    collection.client,
+                    collection.id.name().checkpoints(),
+                    query,
+                    members > 1 ? backup.member(i) : backup);
+        }
+    }
+
+    private void backUpJournal(TidemarkClient client, StreamName name, Map<String, String> query, Backup backup)
+            throws IOException {
         StreamId journal;
-        try (InputStream record = ofJournal(client, "GET", stream.value(), "record")) {
+        try (InputStream record = ofJournal(client, "GET", query, name.owner().value(), "record")) {
             journal = record == null ? null : Backup.idIn(new String(record.readAllBytes(), StandardCharsets.UTF_8));
         }
-        backup.journal(stream, journal);
+        backup.journal(name, journal);
         if (journal != null) {
-            Copy records = new Copy(new Source(client, journal, JOURNAL), 1, backup);
+            Copy records = new Copy(new Source(client, journal, query), 1, backup);
             records.run();
             records.report();
         }
     }
 
-    /** Calls a route for the journal of a stream's groups; null if there is none. A server without groups refuses the parameter. */
+    /** Calls a route for the journal of a stream's groups; null if there is none. */
     static @Nullable InputStream ofJournal(TidemarkClient client, String method, String stream, String route) {
+        return ofJournal(client, method, JOURNAL, stream, route);
+    }
+
+    /** The same for the journal that a query names. An older server refuses the parameter. */
+    private static @Nullable InputStream ofJournal(
+            TidemarkClient client, String method, Map<String, String> query, String stream, String route) {
         try {
-            return client.call(method, JOURNAL, "streams", stream, route);
+            return client.call(method, query, "streams", stream, route);
         } catch (TidemarkException refused) {
-            if (refused.status() == 404 || (refused.status() == 400 && "journal".equals(refused.field("parameter")))) {
+            if (refused.status() == 404
+                    || (refused.status() == 400 && query.containsKey(String.valueOf(refused.field("parameter"))))) {
                 return null;
             }
             throw refused;

@@ -17,6 +17,7 @@ import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.CopyOnWriteArrayList;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -181,7 +182,7 @@ final class StreamsCommand implements Runnable {
             JsonFields found = one(client, name);
             return client.create(found.text("stream", name), settings);
         });
-        print(stream + ": " + String.join(" ", changes) + "\n");
+        print(stream + ": " + Problem.visible(String.join(" ", changes)) + "\n");
     }
 
     @Command(
@@ -224,8 +225,10 @@ final class StreamsCommand implements Runnable {
         if (!yes && !terminal.agrees("Delete the stream '" + Problem.visible(name) + "' with all its events?")) {
             throw CommandFailure.refused("nothing was deleted");
         }
-        byte[] answer = server.ask(client -> call(client, "DELETE", Map.of(), "streams", name));
+        List<String> hints = new CopyOnWriteArrayList<>();
+        byte[] answer = server.askWithHints(hints::add, client -> call(client, "DELETE", Map.of(), "streams", name));
         print(stream + ": deleted\n");
+        hints.forEach(terminal::note);
         if (answer.length > 0) {
             terminal.note(JsonFields.of(answer).text("warning", ""));
         }

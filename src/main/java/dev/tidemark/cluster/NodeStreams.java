@@ -150,6 +150,12 @@ public final class NodeStreams implements Ingest, Reads, FoldRequests {
     }
 
     @Override
+    public List<String> collectionsOf(StreamName name) {
+        Backend backend = served.get(ShardMap.shardOf(name, shards));
+        return backend == null ? List.of() : backend.ingest().collectionsOf(name);
+    }
+
+    @Override
     public Future<String> delete(StreamName name) {
         return call(name, shard -> shard.ingest().delete(name));
     }

@@ -98,9 +98,9 @@ final class Backlog {
         nextWalk = nextWalk == null ? newTicket() : nextWalk;
     }
 
-    /** True if a walk was asked for, and the last one has ended. */
-    synchronized boolean beginWalk() {
-        boolean begins = nextWalk != null && walked() == 0;
+    /** True if a walk was asked for, and the last one has ended but for some sources. */
+    synchronized boolean beginWalk(Set<StreamName> unreadable) {
+        boolean begins = nextWalk != null && holdsOnly(unreadable);
         if (begins) {
             walk = nextWalk;
             nextWalk = null;
@@ -133,6 +133,23 @@ final class Backlog {
     /** Number of the walk's sources that aren't done, and one more until its end. */
     synchronized int walked() {
         return walk == null ? 0 : walk.holders;
+    }
+
+    /** True if no walk is asked for, and the last one has ended but for some sources. */
+    synchronized boolean hasWalkedAllBut(Set<StreamName> sources) {
+        return nextWalk == null && (sources.isEmpty() ? !isWalking() : holdsOnly(sources));
+    }
+
+    private boolean holdsOnly(Set<StreamName> sources) {
+        if (walk == null) {
+            return true;
+        }
+        return walked() <= sources.size()
+                && walked()
+                        == sources.stream()
+                                .map(all::get)
+                                .filter(work -> work != null && (work.ticket == walk || work.later == walk))
+                                .count();
     }
 
     synchronized boolean isWalking() {

@@ -2,6 +2,7 @@ package dev.tidemark.collect;
 
 import dev.tidemark.event.NewEvent;
 import dev.tidemark.event.id.Position;
+import dev.tidemark.event.id.StreamName;
 import dev.tidemark.event.settings.Membership;
 import dev.tidemark.keeper.KeeperStream;
 import dev.tidemark.stream.Appends;
@@ -60,6 +61,7 @@ final class Collector {
     private final SourcePages pages;
     private final Deletions deletions;
     private final Checkpoints checkpoints;
+    private final StartEnds startEnds = new StartEnds();
     /** The oldest first. */
     private final Set<Barrier> barriers = new LinkedHashSet<>();
 
@@ -103,6 +105,7 @@ final class Collector {
     }
 
     void advanced(KeeperStream source) {
+        startEnds.note(source);
         backlog.add(source.name());
         if (!gathers) {
             wake();
@@ -223,8 +226,8 @@ final class Collector {
         }
         read(known);
         if (state == State.READY) {
-            if (!backlog.isWalking()) {
-                known.walked();
+            if (!known.isWalked()) {
+                endFirstWalk(known);
             }
             if (known.isWalked()) {
                 checkpoints.storeIfDue(known.positions, known.lastCopy(), () -> !hasEnded && !known.isOutdated());
@@ -232,6 +235,15 @@ final class Collector {
             append(known);
         }
         return "";
+    }
+
+    /** Sources that can't be read keep their positions, so that they hold up no checkpoint. */
+    private void endFirstWalk(Copies known) {
+        Set<StreamName> passed = known.lacksPositions() ? Set.of() : pages.unreadable();
+        if (backlog.hasWalkedAllBut(passed)) {
+            passed.stream().map(ports.streams()::find).filter(Objects::nonNull).forEach(known::of);
+            known.walked();
+        }
     }
 
     /** A later copy would prove a position above those that Redis has lost. After a kill, nobody would copy them again. */
@@ -266,7 +278,7 @@ final class Collector {
         for (KeeperStream source : deletions.waiting()) {
             Optional.ofNullable(backlog.take(source.name())).ifPresent(work -> pages.read(work, known));
         }
-        if (walk.hasRoom(pages.unreadable()) && walk.step()) {
+        if (walk.hasRoom(pages.unreadable().size()) && walk.step(pages.unreadable())) {
             wake();
         }
         pages.fill(known);
@@ -283,11 +295,11 @@ final class Collector {
         checkpoints
                 .find()
                 .compose(checkpoint ->
-                        collection.open().map(opened -> new Copies(collection, ports, appends, checkpoint)))
+                        collection.open().map(opened -> new Copies(collection, ports, appends, startEnds, checkpoint)))
                 .compose(found -> found.catchUp()
-                        .compose(read -> found.pruned().equals(Position.ZERO)
-                                ? Future.<Void>succeededFuture()
-                                : found.append(List.of(new CopyFormat(collection.id()).ofAllSources(found.pruned()))))
+                        .compose(read -> found.lacksPositions()
+                                ? found.append(List.of(found.notice()))
+                                : Future.<Void>succeededFuture().andThen(known -> startEnds.forget()))
                         .onSuccess(told -> copies = found))
                 .onComplete(this::ended);
     }

@@ -1,5 +1,6 @@
 package dev.tidemark.collect;
 
+import com.google.errorprone.annotations.CanIgnoreReturnValue;
 import dev.tidemark.event.ExpectedEnd;
 import dev.tidemark.event.NewEvent;
 import dev.tidemark.event.chunk.Chunk;
@@ -25,11 +26,15 @@ final class Copies {
     private final KeeperStream collection;
     private final CollectPorts ports;
     private final Appends appends;
+    private final StartEnds startEnds;
     private final @Nullable StartLoss loss;
 
     final Positions positions = new Positions();
     /** The positions that a load has found, also those of deleted sources. The first walk takes the others over; null after that. */
     private @Nullable Positions loaded;
+
+    /** The positions of a checkpoint after which copies were pruned. They may be too low; null after the first walk. */
+    private @Nullable Positions outdated;
 
     /** The end of the collection, which may be that of a loss. */
     private Position end;
@@ -39,7 +44,13 @@ final class Copies {
     private Position pruned = Position.ZERO;
 
     /** @param collection is open */
-    Copies(KeeperStream collection, CollectPorts ports, Appends appends, Checkpoint.Search checkpoint) {
+    Copies(
+            KeeperStream collection,
+            CollectPorts ports,
+            Appends appends,
+            StartEnds startEnds,
+            Checkpoint.Search checkpoint) {
+        this.startEnds = startEnds;
         this.collection = collection;
         this.ports = ports;
         this.appends = appends;
@@ -58,8 +69,15 @@ final class Copies {
         return lastCopy;
     }
 
-    Position pruned() {
-        return pruned;
+    /** True while sources without a copy begin at their {@link StartEnds}, because their last copies may be among the pruned ones. */
+    boolean lacksPositions() {
+        return outdated != null;
+    }
+
+    /** Stands for the events that such sources had at the start. Their ids needn't be times, so the notice ends now. */
+    NewEvent notice() {
+        return new CopyFormat(collection.id())
+                .ofAllSources(Position.max(pruned, new Position(ports.clock().wallMs(), 0)));
     }
 
     /** Raises the positions by the copies after the known end. */
@@ -72,7 +90,14 @@ final class Copies {
 
     private boolean replay(ReadPage page) {
         for (Gap gap : page.gaps()) {
-            pruned = gap.reason() == Gap.Reason.EXPIRED ? Position.max(pruned, gap.to()) : pruned;
+            if (gap.reason() == Gap.Reason.EXPIRED && loaded != null && gap.to().isAfter(pruned)) {
+                pruned = gap.to();
+                if (outdated != null) {
+                    loaded.raise(outdated.copy());
+                }
+                outdated = loaded;
+                loaded = new Positions();
+            }
         }
         for (Slice slice : page.events()) {
             Chunk chunk = slice.chunk();
@@ -90,13 +115,16 @@ final class Copies {
         return true;
     }
 
-    /** The position after which a source is to be copied. */
+    /** The position after which a source is to be copied. The first call for a source takes its loaded position over. */
+    @CanIgnoreReturnValue
     Position of(KeeperStream source) {
         Generation generation = source.id().generation();
         if (loaded != null) {
             positions.raise(generation, loaded.of(generation));
-            if (positions.of(generation).equals(Position.ZERO) && source.createdMs() <= pruned.ms()) {
-                positions.raise(generation, Position.min(pruned, source.newestKnown()));
+            if (outdated != null
+                    && positions.of(generation).equals(Position.ZERO)
+                    && source.createdMs() <= pruned.ms()) {
+                positions.raise(generation, Position.max(outdated.of(generation), startEnds.of(source)));
             }
         }
         return positions.of(generation);
@@ -112,8 +140,13 @@ final class Copies {
     void walked() {
         if (loaded != null && ports.hasUnreadable()) {
             positions.raise(loaded.copy());
+            if (outdated != null) {
+                positions.raise(outdated.copy());
+            }
         }
         loaded = null;
+        outdated = null;
+        startEnds.forget();
     }
 
     boolean isWalked() {

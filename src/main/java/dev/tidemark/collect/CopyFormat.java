@@ -120,7 +120,7 @@ final class CopyFormat {
                 "deleted");
     }
 
-    /** Stands for the events of all sources up to the time of a position. Their copies were pruned, if there were any. */
+    /** Stands for the events that all sources had at the time of a position. Their copies may be missing. */
     NewEvent ofAllSources(Position through) {
         return notice("{", Position.ZERO, through, Gap.Reason.EXPIRED.text());
     }

@@ -18,6 +18,7 @@ import java.util.Iterator;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
@@ -215,8 +216,9 @@ final class SourcePages {
         drop();
     }
 
-    int unreadable() {
-        return unreadable.size();
+    /** A view of the sources whose last read has failed. */
+    Set<StreamName> unreadable() {
+        return unreadable.keySet();
     }
 
     /** Empty unless a source can't be read. */

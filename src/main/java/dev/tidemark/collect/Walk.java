@@ -3,6 +3,7 @@ package dev.tidemark.collect;
 import dev.tidemark.event.id.StreamName;
 import dev.tidemark.keeper.StreamDirectory;
 import java.util.List;
+import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /** Puts all sources of a shard into a backlog, a few at a time, whenever that asks for it. On the collector's loop. */
@@ -21,9 +22,9 @@ final class Walk {
         this.backlog = backlog;
     }
 
-    /** True if a step was made. */
-    boolean step() {
-        if (after == null && backlog.beginWalk()) {
+    /** True if a step was made. A walk begins without waiting for the unreadable sources of the last one. */
+    boolean step(Set<StreamName> unreadable) {
+        if (after == null && backlog.beginWalk(unreadable)) {
             after = "";
             // Lists leave the members of spread streams out.
             streams.view().stream()

@@ -18,10 +18,12 @@ import java.util.List;
 /**
  * Routes for backups: {@code GET …/record} gives the record of a stream, and {@code GET …/segment?after=EVT…} what is archived behind an
  * event, packed. The command {@code tidemark backup} checks and stores both, so the server needs no access to the backup. With {@code journal=true},
- * a route is about the journal of the stream's groups, which has no name that a path could hold.
+ * a route is about the journal of the stream's groups, which has no name that a path could hold. The same goes for
+ * {@code checkpoints=true}, and the journal of a collection or of one of its members.
  */
 final class BackupRoutes {
     static final String JOURNAL = "journal";
+    static final String CHECKPOINTS = "checkpoints";
 
     private final Backend backend;
 
@@ -31,8 +33,12 @@ final class BackupRoutes {
 
     /** The stream, or its journal if the query asks for that. */
     static StreamName meant(StreamName stream, Parameters parameters) {
+        boolean meansCheckpoints = parameters.flag(CHECKPOINTS, false);
         if (!parameters.flag(JOURNAL, false)) {
-            return stream;
+            return meansCheckpoints ? stream.checkpoints() : stream;
+        }
+        if (meansCheckpoints) {
+            throw Problem.badParameter(CHECKPOINTS, "allowed is either checkpoints or journal");
         }
         if (parameters.text(MemberRoutes.MEMBER) != null) {
             throw Problem.badParameter(
@@ -48,13 +54,14 @@ final class BackupRoutes {
     }
 
     void segment(Exchange exchange, StreamName stream) {
-        Parameters parameters = Parameters.of(exchange.target.query(), List.of("after", "member", "format", JOURNAL));
+        Parameters parameters =
+                Parameters.of(exchange.target.query(), List.of("after", "member", "format", JOURNAL, CHECKPOINTS));
         StreamName name = meant(stream, parameters);
         int format = (int) parameters.number("format", 1, 1, 1_000_000);
         String after = parameters.text("after");
         Position from = after == null ? Position.ZERO : position(after);
         exchange.on(
-                MemberRoutes.answering(backend, name, parameters)
+                MemberRoutes.answering(backend, stream, parameters)
                         .reads()
                         .copy(name, from)
                         .map(copy -> copy.inFormat(format)),

@@ -10,7 +10,6 @@ import dev.tidemark.read.Seam;
 import io.vertx.core.Future;
 import java.time.Instant;
 import java.util.List;
-import java.util.stream.Collectors;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -56,14 +55,7 @@ final class EraseRoutes {
             JsonOut json = new JsonOut(512).ascii("{\"stream\":").string(name.value());
             state(result.seam(), json);
             if (!result.collections().isEmpty()) {
-                json.ascii(",\"hint\":")
-                        .string("collections keep their copies, under other ids; erase them too in: "
-                                + result.collections().stream()
-                                        .map(one -> exchange.caller().mayRead(StreamName.ofUser(one))
-                                                ? one
-                                                : "one that this token may not read")
-                                        .distinct()
-                                        .collect(Collectors.joining(", ")));
+                json.ascii(",\"hint\":").string(CopiesHint.text(result.collections(), exchange.caller()));
             }
             exchange.json(200, json.ascii("}"));
         });

@@ -193,8 +193,9 @@ final class Routes {
     /** Adds a route for administrators that is about a stream, one of its members, or its journal. */
     private void ofStored(String name, String below, OfPart handler, HttpMethod... methods) {
         BiConsumer<Exchange, StreamName> ofPart = (exchange, stream) -> {
-            Parameters parameters =
-                    Parameters.of(exchange.target.query(), List.of(MemberRoutes.MEMBER, BackupRoutes.JOURNAL));
+            Parameters parameters = Parameters.of(
+                    exchange.target.query(),
+                    List.of(MemberRoutes.MEMBER, BackupRoutes.JOURNAL, BackupRoutes.CHECKPOINTS));
             handler.handle(
                     exchange,
                     BackupRoutes.meant(stream, parameters),

@@ -234,7 +234,11 @@ final class StreamRoutes {
     }
 
     void delete(Exchange exchange, StreamName name) {
+        List<String> collections = ingest.collectionsOf(name);
         exchange.on(ingest.delete(name), left -> {
+            if (!collections.isEmpty()) {
+                exchange.response.putHeader(CopiesHint.HEADER, CopiesHint.encoded(collections, exchange.caller()));
+            }
             if (left.isEmpty()) {
                 exchange.empty(204);
             } else {

@@ -49,6 +49,11 @@ public interface Ingest extends Writes {
         return Future.succeededFuture(stream(name));
     }
 
+    /** The names of the collections that copy a stream; empty if there is no such stream here. */
+    default List<String> collectionsOf(StreamName name) {
+        return List.of();
+    }
+
     /**
      * Creates a stream or merges settings into an existing one.
      *

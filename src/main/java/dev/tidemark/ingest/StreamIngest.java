@@ -229,6 +229,12 @@ public final class StreamIngest implements Ingest {
     }
 
     @Override
+    public List<String> collectionsOf(StreamName name) {
+        LiveStream stream = streams.find(name);
+        return stream == null ? List.of() : streams.collectionsOf(stream);
+    }
+
+    @Override
     public Future<Void> release(StreamName name, String entry) {
         LiveStream stream = find(name);
         Position id = Position.parseOrNull(entry);

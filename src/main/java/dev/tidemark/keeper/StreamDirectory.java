@@ -172,7 +172,7 @@ public final class StreamDirectory implements Streams {
                 : collections.collected(stream, waitMs);
     }
 
-    /** The names of the collections that copy a stream. */
+    @Override
     public List<String> collectionsOf(LiveStream source) {
         return count.collections.stream()
                 .filter(id -> !source.settings().isCollection()

@@ -257,6 +257,11 @@ public final class SpreadChanges implements Streams {
     }
 
     @Override
+    public List<String> collectionsOf(LiveStream source) {
+        return streams.collectionsOf(source);
+    }
+
+    @Override
     public Future<@Nullable LiveStream> look(StreamName name) {
         return streams.look(name);
     }

@@ -38,6 +38,11 @@ public interface Streams {
         return null;
     }
 
+    /** The names of the collections that copy a stream. */
+    default List<String> collectionsOf(LiveStream source) {
+        return List.of();
+    }
+
     /** The failure of a request whose stream isn't here. */
     default Problem absent(StreamName name) {
         return Objects.requireNonNullElseGet(doubtOfOwner(), () -> Problem.noStream(name));
@@ -119,7 +124,7 @@ public interface Streams {
     }
 
     /**
-     * Stores what has to be on record before an append: that the stream may have a finish, or that an import renews its lifetime.
+     * Stores what has to be on record before an append: that the stream may have a finish, blanks or notices, or that an import renews its lifetime.
      *
      * @return null if that is nothing
      */

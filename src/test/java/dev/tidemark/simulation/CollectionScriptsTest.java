@@ -187,6 +187,84 @@ class CollectionScriptsTest {
     }
 
     @Test
+    void anUnreadableSourceKeepsItsPositionAndHoldsUpNoErasure() throws Exception {
+        play(SERVER_WITH_TIER, FOLDERS + " tier.local_max_age=1h", s -> {
+            s.create("o/1", Map.of("roll", "hourly"));
+            s.archive("o/1", "copied");
+            collect(s);
+            assertCopies(s, "copied");
+            fillDisk(s, true);
+            s.archive("o/1", "far");
+            for (int file = 0; file < 3; file++) {
+                s.world.time.stepClock(2 * HOUR_MS);
+                s.run(120_000);
+                s.archive("o/1", "far");
+            }
+            s.stop();
+            s.world.freeBytes = World.ROOMY_BYTES;
+            s.start();
+            s.world.refusedReads = "s/o.*seg";
+            s.append("o/2", "secret");
+            s.run(5_000);
+            assertFalse(content(s).isComplete);
+
+            Position copy = s.kept("all").newest();
+            s.call(backend -> backend.erasures().event(ALL, ErasingClient.text(copy)));
+            s.world.refusedReads = "";
+            s.stopAndStart();
+            s.run(5_000);
+            assertCopies(s, "copied null far far far far");
+        });
+    }
+
+    @Test
+    void anUnreadableSourceHoldsUpNoLaterWalk() throws Exception {
+        play(SERVER_WITH_TIER, FOLDERS + " tier.local_max_age=1h", s -> {
+            s.create("o/1", Map.of("roll", "hourly"));
+            for (int file = 0; file < 3; file++) {
+                s.archive("o/1", "far");
+                s.world.time.stepClock(2 * HOUR_MS);
+                s.run(120_000);
+            }
+            s.stopAndStart();
+            s.world.refusedReads = "s/o.*seg";
+            collect(s);
+            s.run(2_000);
+            fillDisk(s, true);
+            IntStream.range(0, 30).forEach(i -> s.append("o/more" + i, "more"));
+            fillDisk(s, false);
+            assertEquals(30, content(s).events.size());
+        });
+    }
+
+    @Test
+    void withoutACheckpointNoErasedCopyReturnsAndALaterImportIsCopied() throws Exception {
+        play(SERVER, FOLDERS, s -> {
+            importAt(s, "o/old", EventId.EPOCH_MS + 1, "old");
+            collect(s);
+            assertCopies(s, "old");
+            s.append("o/last", "kept");
+            assertCopies(s, "old kept");
+            s.call(backend -> backend.erasures()
+                    .before(ALL, ErasingClient.text(s.kept("all").newest())));
+            s.delete(ALL.checkpoints().value());
+            s.stop();
+            s.world.freeBytes = 70 << 20;
+            s.start();
+            importAt(s, "o/old", EventId.EPOCH_MS + 2, "later");
+            s.fold("o/old");
+            fillDisk(s, false);
+            assertCopies(s, "kept [expired] later");
+        });
+    }
+
+    private static void importAt(ShardScene s, String stream, long ms, String event) {
+        s.create(stream, Map.of());
+        String line = "{\"id\":\"" + EventId.of(new Position(ms, 0)) + "\",\"data\":\"" + event + "\"}";
+        s.call(s.appending(stream, "application/vnd.tidemark.events+ndjson", line, ProducerHeaders.NONE));
+    }
+
+    @Test
     void aBatchThatArrivesAfterItsFailureIsNotCopiedAgain() throws Exception {
         play(SERVER, "", s -> {
             collect(s);

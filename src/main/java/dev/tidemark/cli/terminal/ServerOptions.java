@@ -4,7 +4,10 @@ import dev.tidemark.client.TidemarkClient;
 import dev.tidemark.client.TidemarkException;
 import dev.tidemark.client.wire.UserInfo;
 import dev.tidemark.event.id.Problem;
+import java.net.URLDecoder;
+import java.nio.charset.StandardCharsets;
 import java.time.Duration;
+import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
@@ -60,7 +63,20 @@ public final class ServerOptions {
 
     /** The same for long work, which tries a call again for a minute as long as {@code retryIf} wants that. */
     public <T> T ask(Predicate<TidemarkException> retryIf, Function<TidemarkClient, T> talk) {
-        TidemarkClient client = builder().retryIf(retryIf).build();
+        return ask(builder().retryIf(retryIf).build(), talk);
+    }
+
+    /** The same as {@link #ask(Function)}, and reports the server's hints in the header {@code Tidemark-Hint}. */
+    public <T> T askWithHints(Consumer<String> hints, Function<TidemarkClient, T> talk) {
+        HeaderWatch watch = new HeaderWatch(
+                new LeanHttpClient(CONNECT_WITHIN),
+                headers -> headers.firstValue("Tidemark-Hint")
+                        .map(hint -> URLDecoder.decode(hint.replace("+", "%2B"), StandardCharsets.UTF_8))
+                        .ifPresent(hints));
+        return ask(builder().httpClient(watch).retryIf(failed -> false).build(), talk);
+    }
+
+    private static <T> T ask(TidemarkClient client, Function<TidemarkClient, T> talk) {
         try {
             return talk.apply(client);
         } catch (TidemarkException e) {

@@ -6,6 +6,7 @@ import dev.tidemark.cluster.init.ClusterInit.Outcome;
 import dev.tidemark.cluster.init.ClusterInit.Refused;
 import dev.tidemark.cluster.init.InitNote.State;
 import dev.tidemark.event.id.StreamId;
+import dev.tidemark.event.id.StreamName;
 import dev.tidemark.spread.Spread;
 import dev.tidemark.tier.BackupCheck;
 import dev.tidemark.tier.BackupRun;
@@ -122,12 +123,16 @@ public final class ClusterRestore {
     private Map<String, Stored> wanted(TierContents contents) throws IOException {
         Map<String, Stored> wanted = new TreeMap<>();
         Set<StreamId> spread = new HashSet<>();
+        Set<StreamName> checkpoints = new HashSet<>();
         int membersMax = 0;
         for (TierContents.Held stream : contents.streams()) {
             int members = stream.record().fixed().spread();
             if (members > 1) {
                 spread.add(stream.record().id());
                 membersMax = Math.max(membersMax, members);
+                if (stream.record().fixed().isCollection() && members == options.shards()) {
+                    checkpoints.add(stream.record().id().name().checkpoints());
+                }
             } else {
                 add(stream, 0, "", wanted);
             }
@@ -135,7 +140,8 @@ public final class ClusterRestore {
         for (int member = 0; member < membersMax; member++) {
             MemberStore part = new MemberStore(backup, member);
             for (TierContents.Held stream : TierContents.of(part).streams()) {
-                if (spread.contains(stream.record().id())) {
+                if (spread.contains(stream.record().id())
+                        || checkpoints.contains(stream.record().id().name())) {
                     add(stream, member, part.folder(), wanted);
                 }
             }

@@ -1,0 +1,31 @@
+package dev.tidemark.http;
+
+import dev.tidemark.access.Caller;
+import dev.tidemark.event.id.StreamName;
+import java.nio.charset.StandardCharsets;
+import java.util.List;
+import java.util.stream.Collectors;
+
+/** Names the collections that keep the events of a stream after an erasure or a deletion. */
+final class CopiesHint {
+    static final String HEADER = "Tidemark-Hint";
+
+    private CopiesHint() {}
+
+    static String text(List<String> collections, Caller caller) {
+        return "collections keep their copies, under other ids; erase them too in: "
+                + collections.stream()
+                        .map(one -> caller.mayRead(StreamName.ofUser(one)) ? one : "one that this token may not read")
+                        .distinct()
+                        .collect(Collectors.joining(", "));
+    }
+
+    /** The text for {@link #HEADER}: {@code %} and all beyond ASCII are percent-encoded. */
+    static String encoded(List<String> collections, Caller caller) {
+        StringBuilder value = new StringBuilder();
+        for (byte b : text(collections, caller).getBytes(StandardCharsets.UTF_8)) {
+            value.append(b < 0 || b == '%' ? String.format("%%%02X", b) : (char) b);
+        }
+        return value.toString();
+    }
+}

@@ -1,0 +1,144 @@
+package dev.tidemark.cli;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import dev.tidemark.support.Command;
+import dev.tidemark.support.RunningServer;
+import dev.tidemark.support.client.Api;
+import dev.tidemark.support.client.GroupAt;
+import io.vertx.core.json.JsonObject;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.RegisterExtension;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Blanks and notices keep their meaning through an export and an import, and a deletion names the copies that stay. */
+class ErasedEventsIT {
+    private static final String ENVELOPES = "application/vnd.tidemark.events+ndjson";
+    private static final String BLANK_TYPE = "application/vnd.tidemark.erased+json";
+    private static final String NOTICE_TYPE = "application/vnd.tidemark.notice+json";
+    private static final String NOTICE = "{\"stream\":\"o/1\",\"gap\":{\"from\":null,\"to\":null,\"reason\":\"lost\"}}";
+
+    @RegisterExtension
+    static final RunningServer SERVER = new RunningServer(Map.of());
+
+    @TempDir
+    Path dir;
+
+    private final Api api = SERVER.api();
+
+    private static Command run(String... words) {
+        return Command.against(SERVER.url(), words).succeeded();
+    }
+
+    private String export(String stream) throws IOException {
+        return Files.write(dir.resolve(stream), run("export", stream).out()).toString();
+    }
+
+    private List<Boolean> marks(String stream) {
+        return api.events(Api.stream(stream) + "/events").stream()
+                .map(event -> event.getBoolean("erased", false))
+                .toList();
+    }
+
+    private List<JsonObject> matches(String stream, String filter) {
+        return api.events(Api.stream(stream) + "/events?" + Api.filter(filter));
+    }
+
+    @Test
+    void anImportedBlankIsABlank() throws IOException {
+        String jobs = "{\"data\":{\"n\":1},\"time\":\"2025-01-01T00:00:00Z\"}\n".repeat(3);
+        assertEquals(201, api.append("old", ENVELOPES, jobs.getBytes(UTF_8)).status());
+        String second = Api.ids(api.events(Api.stream("old") + "/events")).get(1);
+        run("erase", "old", "--id", second, "--yes");
+        String file = export("old");
+
+        run("import", "new", file);
+        run("import", "by-time", file, "--by-time");
+
+        for (String copy : List.of("new", "by-time")) {
+            assertEquals(List.of(false, true, false), marks(copy));
+            assertEquals(List.of(), matches(copy, "@.n != 1"));
+            GroupAt group = new GroupAt(api, copy, "g");
+            assertEquals(201, group.put("{}").status());
+            assertEquals(2, group.take(9).size());
+        }
+        Command again = run("import", "new", file);
+        assertTrue((again.text() + again.err()).contains("passed over 3"), again::text);
+        assertEquals(Files.readString(Path.of(file)), run("export", "new").text());
+        assertEquals(10, api.get(Api.stream("new") + "/record").json().getInteger("events_format"));
+        SERVER.killAndRestart();
+        assertTrue(SERVER.api().events(Api.stream("new") + "/events").get(1).getBoolean("erased"));
+    }
+
+    @Test
+    void anImportedNoticePassesFiltersAndStopsAGroup() throws IOException {
+        assertEquals(
+                201,
+                api.append("lookalike", NOTICE_TYPE, NOTICE.getBytes(UTF_8)).status());
+        assertEquals(List.of(), matches("lookalike", "@.n == 1"));
+
+        // A notice of a collection is exported as the same line.
+        run("import", "noticed", export("lookalike"));
+
+        assertEquals(1, matches("noticed", "@.n == 1").size());
+        GroupAt group = new GroupAt(api, "noticed", "g");
+        assertEquals(201, group.put("{\"on_gap\":\"stop\"}").status());
+        Command stopped = Command.against(SERVER.url(), "consume", "noticed", "g", "--until-done");
+        assertEquals(1, stopped.exit(), stopped::err);
+        assertEquals("", stopped.text());
+    }
+
+    @Test
+    void dataWithTheseTypesStaysData() throws IOException {
+        for (String payload : List.of("{\"erased\":true}", "{\"secret\":1}")) {
+            assertEquals(
+                    201,
+                    api.append("plain", BLANK_TYPE, payload.getBytes(UTF_8)).status());
+        }
+        for (String payload : List.of("[]", "{\"gap\":1}", "{\"gap\":{\"reason\":1}}", "{\"gap\":{}}")) {
+            assertEquals(
+                    201,
+                    api.append("plain", NOTICE_TYPE, payload.getBytes(UTF_8)).status());
+        }
+        String envelope = "{\"content_type\":\"" + BLANK_TYPE + "\",\"data\":{\"erased\":true}}";
+        assertEquals(
+                201, api.append("plain", ENVELOPES, envelope.getBytes(UTF_8)).status());
+
+        run("import", "plain-copy", export("plain"));
+
+        for (String stream : List.of("plain", "plain-copy")) {
+            assertEquals(7, marks(stream).size());
+            assertFalse(marks(stream).contains(true));
+            assertEquals(List.of(), matches(stream, "@.n == 1"));
+        }
+    }
+
+    @Test
+    void aDeletionNamesTheCollectionsThatKeepCopies() {
+        assertEquals(201, api.put("all-€", "{\"collect\":\"orders/\"}").status());
+        List.of("orders/1", "orders/2", "other/1", "other/2").forEach(stream -> api.append(stream, List.of("1")));
+
+        Api.Answer deleted = api.delete("orders/1");
+        assertEquals(204, deleted.status());
+        assertTrue(hint(deleted).orElseThrow().endsWith("erase them too in: all-%E2%82%AC"));
+        assertEquals(Optional.empty(), hint(api.delete("other/1")));
+
+        Command command = run("streams", "delete", "orders/2", "--yes");
+        assertEquals("orders/2: deleted\n", command.text());
+        assertTrue(command.err().endsWith("erase them too in: all-€\n"), command::err);
+        assertEquals("", run("streams", "delete", "other/2", "--yes").err());
+    }
+
+    private static Optional<String> hint(Api.Answer response) {
+        return response.response().headers().firstValue("Tidemark-Hint");
+    }
+}
