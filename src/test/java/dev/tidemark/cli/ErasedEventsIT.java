@@ -75,8 +75,9 @@ class ErasedEventsIT {
         assertTrue((again.text() + again.err()).contains("passed over 3"), again::text);
         assertEquals(Files.readString(Path.of(file)), run("export", "new").text());
         assertEquals(10, api.get(Api.stream("new") + "/record").json().getInteger("events_format"));
-        SERVER.killAndRestart();
-        assertTrue(SERVER.api().events(Api.stream("new") + "/events").get(1).getBoolean("erased"));
+        assertEquals(
+                api.get(Api.stream("old") + "/events/" + second).status(),
+                api.get(Api.stream("new") + "/events/" + second).status());
     }
 
     @Test

@@ -72,6 +72,16 @@ class CollectionScriptsTest {
         s.run(3_000);
     }
 
+    /** Gives the source o/1 events that only the tier has. */
+    private static void leaveInTheTier(ShardScene s) throws IOException {
+        s.create("o/1", Map.of("roll", "hourly"));
+        for (int file = 0; file < 3; file++) {
+            s.archive("o/1", "far");
+            s.world.time.stepClock(2 * HOUR_MS);
+            s.run(120_000);
+        }
+    }
+
     private static void awaitCheckpoint(ShardScene s) {
         s.runUntil(
                 "a checkpoint has all copies",
@@ -169,12 +179,7 @@ class CollectionScriptsTest {
     @Test
     void anUnreadableSourceHoldsUpNoOtherAndItsDeletionLeavesANotice() throws Exception {
         play(SERVER_WITH_TIER, FOLDERS + " tier.local_max_age=1h", s -> {
-            s.create("o/1", Map.of("roll", "hourly"));
-            for (int file = 0; file < 3; file++) {
-                s.archive("o/1", "far");
-                s.world.time.stepClock(2 * HOUR_MS);
-                s.run(120_000);
-            }
+            leaveInTheTier(s);
             s.archive("o/2", "good");
             s.stopAndStart();
             s.world.refusedReads = ".*seg";
@@ -220,12 +225,7 @@ class CollectionScriptsTest {
     @Test
     void anUnreadableSourceHoldsUpNoLaterWalk() throws Exception {
         play(SERVER_WITH_TIER, FOLDERS + " tier.local_max_age=1h", s -> {
-            s.create("o/1", Map.of("roll", "hourly"));
-            for (int file = 0; file < 3; file++) {
-                s.archive("o/1", "far");
-                s.world.time.stepClock(2 * HOUR_MS);
-                s.run(120_000);
-            }
+            leaveInTheTier(s);
             s.stopAndStart();
             s.world.refusedReads = "s/o.*seg";
             collect(s);

@@ -114,6 +114,29 @@ class ErasedInBackupsIT {
         }
     }
 
+    @Test
+    void anImportedBlankOutlivesAKillAndARestore() {
+        String backup = dir.resolve("backup").toString();
+        String blank = "{\"id\":\"" + EventId.of(new Position(EventId.EPOCH_MS + 1, 0))
+                + "\",\"content_type\":\"application/vnd.tidemark.erased+json\",\"data\":{\"erased\":true}}";
+        try (ServerProcess server = ServerProcess.start(dir.resolve("first"))) {
+            assertEquals(
+                    201,
+                    server.api()
+                            .append("s", "application/vnd.tidemark.events+ndjson", blank.getBytes(UTF_8))
+                            .status());
+            server.kill();
+        }
+        try (ServerProcess server = ServerProcess.start(dir.resolve("first"))) {
+            Command.against(server.url(), "backup", backup).succeeded();
+        }
+        Command.run(List.of("restore", backup, "--data", dir.resolve("second").toString()))
+                .succeeded();
+        try (ServerProcess server = ServerProcess.start(dir.resolve("second"))) {
+            assertTrue(server.api().lines(Api.stream("s") + "/events").get(0).getBoolean("erased"));
+        }
+    }
+
     private static String importDay(Api api, int day) {
         String id = EventId.of(new Position(EventId.EPOCH_MS + day * 86_400_000L, 0))
                 .toString();
