@@ -13,6 +13,7 @@ import dev.tidemark.support.Seed;
 import dev.tidemark.support.ServerProcess;
 import dev.tidemark.support.Waiting;
 import dev.tidemark.support.build.Nightly;
+import dev.tidemark.support.build.Smoke;
 import dev.tidemark.support.build.TestJvms;
 import dev.tidemark.support.client.Api;
 import java.io.IOException;
@@ -29,7 +30,6 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
 
 /** With {@code resp.erased: skip}, an erased event is to Redis clients what a deleted entry is in Redis 7.0. */
-@Nightly
 @Timeout(Waiting.TEST_DEADLINE_S)
 class RespErasedIT {
     private static final int PORT = TestJvms.freePort();
@@ -99,6 +99,7 @@ class RespErasedIT {
     }
 
     @Test
+    @Nightly
     void randomSequencesGetTheRepliesOfARedisAfterXdel() throws IOException {
         int sequences = Integer.getInteger("tidemark.sequences", 30);
         int commands = 0;
@@ -113,6 +114,7 @@ class RespErasedIT {
 
     /** The entries are more than a reply keeps, so ranges are read twice. */
     @Test
+    @Nightly
     void longRunsOfBlanksCountForNothing() throws IOException {
         int run = Integer.getInteger("tidemark.blanks", 100);
         List<String> ids = addToBoth("runs", 3 * run + 600, "x".repeat(2_000));
@@ -147,6 +149,7 @@ class RespErasedIT {
     }
 
     @Test
+    @Smoke
     void aBlockedReadWaitsOnAfterBlanks() throws IOException {
         List<String> ids = addToBoth("waits", 3, "1");
         assertSame("XGROUP CREATE waits g " + ids.get(0));
