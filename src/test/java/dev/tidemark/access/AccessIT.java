@@ -101,6 +101,8 @@ class AccessIT {
                         "streams",
                         "TIDEMARK_RESP_WRITE",
                         "true",
+                        "TIDEMARK_RESP_XDEL",
+                        "ignore",
                         "TIDEMARK_RESP_PORT",
                         "0"));
         client = SelfSigned.client();
@@ -334,6 +336,7 @@ class AccessIT {
                     "XTRIM orders/r MAXLEN 0: NOPERM NOPERM ok ok",
                     "XREADGROUP GROUP g c STREAMS orders/r >: NOPERM ok NOPERM ok",
                     "XACK orders/r g 1-1: NOPERM ok NOPERM ok",
+                    "XDEL orders/r 1-1: NOPERM ok ok ok",
                     "XCLAIM orders/r g c 0 1-1: NOPERM ok NOPERM ok",
                     "XCLAIM orders/r g c 0 1-1 LASTID 1-1: NOPERM NOPERM NOPERM ok",
                     "XAUTOCLAIM orders/r g c 0 0: NOPERM ok NOPERM ok",

@@ -17,6 +17,7 @@ import dev.tidemark.support.build.Smoke;
 import dev.tidemark.support.build.TestJvms;
 import dev.tidemark.support.client.Api;
 import java.io.IOException;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
@@ -165,6 +166,27 @@ class RespErasedIT {
             assertEquals(theirs.line(reads.get(0)), plain.reply());
             assertEquals(theirs.line(reads.get(1)), worker.reply());
         }
+    }
+
+    @Test
+    void anImportedBlankIsLeftOutButCounted() throws IOException {
+        ours.line("XADD copy 1710000000000-0 n 1");
+        theirs.line("XADD copy 1710000000000-0 n 1");
+        String blank = "{\"id\":\"" + EventId.of(new Position(1_710_000_000_001L, 0))
+                + "\",\"content_type\":\"application/vnd.tidemark.erased+json\",\"data\":{\"erased\":true}}";
+        Api.Answer imported = SERVER.api()
+                .append("copy", "application/vnd.tidemark.events+ndjson", blank.getBytes(StandardCharsets.UTF_8));
+        assertEquals(201, imported.status(), imported::text);
+        assertSame(
+                "XRANGE copy - +",
+                "XREVRANGE copy + - COUNT 1",
+                "XREAD STREAMS copy 1710000000000-0",
+                "XGROUP CREATE copy g 0",
+                "XREADGROUP GROUP g a STREAMS copy >",
+                "XCLAIM copy g a 0 1710000000001-0 FORCE");
+        assertEquals(":2\r\n", ours.line("XLEN copy"));
+        String info = ours.line("XINFO STREAM copy");
+        assertTrue(info.contains("last-generated-id\r\n$15\r\n1710000000001-0"), info);
     }
 
     @Test

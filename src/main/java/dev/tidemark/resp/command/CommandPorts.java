@@ -79,6 +79,11 @@ public record CommandPorts(
         return new EntryRange.Rules(entries(), options.entriesMax(), options.onGap() == CommandOptions.OnGap.CONTINUE);
     }
 
+    /** Like {@link #passingGaps}, but a blank is always an entry. */
+    EntryRange.Rules withBlanks() {
+        return new EntryRange.Rules(new Entries(reads, keyspace, false), options.entriesMax(), true);
+    }
+
     /** The rules for a reply that is only about the entries that are there. */
     EntryRange.Rules passingGaps() {
         return new EntryRange.Rules(entries(), options.entriesMax(), true);

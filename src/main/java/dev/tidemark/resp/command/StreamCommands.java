@@ -117,15 +117,21 @@ final class StreamCommands {
         kept.firstPages = true;
         EntryRange first = entries(answer, kept, name, count, false);
         EntryRange last = entries(answer, kept, name, 1, true);
+        EntryRange newest = ports.options().skipsBlanks()
+                ? new EntryRange(
+                        answer, ports.withBlanks(), kept, name, new PositionRange(Position.ZERO, Position.MAX, 1, true))
+                : last;
         Position lastDeleted = deleted.isEmpty() ? Position.ZERO : deleted.last();
         return ports.entries()
                 .length(name, deleted)
                 .compose(length -> first.counted()
                         .compose(counted -> last.counted())
+                        .compose(counted ->
+                                ports.options().skipsBlanks() ? newest.counted() : Future.succeededFuture(last))
                         .compose(counted -> ports.keyspace().added(name))
-                        .compose(added -> (length == 0 && added > 0
+                        .compose(added -> (newest.isEmpty() && added > 0
                                         ? lastErased(name)
-                                        : Future.succeededFuture(last.last()))
+                                        : Future.succeededFuture(newest.last()))
                                 .compose(lastId -> answer.then(groupsOf(name), groups -> {
                                     figures(answer.out, added, length, first.firstId(), lastId, lastDeleted, full);
                                     return full
@@ -175,7 +181,7 @@ final class StreamCommands {
         long nodes = 1 + length / NODE_ENTRIES;
         out.text("radix-tree-keys").number(nodes);
         out.text("radix-tree-nodes").number(nodes + 1);
-        out.text("last-generated-id").text(Position.max(last, lastDeleted).entryId());
+        out.text("last-generated-id").text(last.entryId());
         out.text("max-deleted-entry-id").text(lastDeleted.entryId());
         out.text("entries-added").number(Math.max(length, added));
         out.text("recorded-first-entry-id").text(firstId);
