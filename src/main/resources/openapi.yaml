@@ -426,11 +426,13 @@ paths:
       operationId: eraseBefore
       tags: [events]
       summary: Erase the events before an id or a time
-      description: Takes exactly one bound, and erases the events that a read with it returns. Needs `manage`.
+      description: Takes exactly one bound, and erases the events before it. Needs `manage`.
       parameters:
         - name: before
           in: query
-          description: An event id or a cursor, exclusive.
+          description: |
+            An event id or a cursor, exclusive. No event that a read after this cursor returns is erased. With stripes or an acceptance
+            window, the cursor counts only as far as order was final when it was made.
           schema: {type: string, minLength: 1}
         - name: to
           in: query

@@ -107,7 +107,7 @@ public final class Aging {
                     && seam.earliest().ms() < beforeMs
                     && !seam.isFinishedAt(seam.earliest());
             return isDue
-                    ? hiding.eraseThrough(stream.id(), Position.min(Position.before(beforeMs), seam.frontier()))
+                    ? hiding.raiseHorizon(stream.id(), Position.min(Position.before(beforeMs), seam.frontier()))
                     : Future.<Void>succeededFuture();
         });
     }

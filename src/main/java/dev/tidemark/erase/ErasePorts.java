@@ -3,7 +3,7 @@ package dev.tidemark.erase;
 import dev.tidemark.event.id.Position;
 import dev.tidemark.event.id.Problem;
 import dev.tidemark.keeper.StreamDirectory;
-import dev.tidemark.livelog.LiveLogReader;
+import dev.tidemark.livelog.ManagedLiveLog;
 import dev.tidemark.read.StreamReads;
 import dev.tidemark.runtime.Clock;
 import dev.tidemark.runtime.EventLoop;
@@ -24,7 +24,7 @@ import org.jspecify.annotations.Nullable;
 public record ErasePorts(
         StreamDirectory streams,
         StreamReads reads,
-        LiveLogReader liveLog,
+        ManagedLiveLog liveLog,
         BiFunction<LiveStream, Position, Future<Void>> keep,
         @Nullable Places places,
         long withinMs,

@@ -1,5 +1,6 @@
 package dev.tidemark.erase;
 
+import dev.tidemark.event.id.Cursor;
 import dev.tidemark.event.id.EventId;
 import dev.tidemark.event.id.Generation;
 import dev.tidemark.event.id.Position;
@@ -33,9 +34,9 @@ public final class Erasures {
         this.folds = folds;
     }
 
-    /** Erases the events before an id or a cursor. */
+    /** Erases the events before an id or a cursor, and none that a read after that cursor returns. */
     public Future<Result> before(StreamName name, String id) {
-        return old(name, new ReadRequest(null, id, null, null, 1, true, View.LIVE, true));
+        return old(name, new ReadRequest(null, Cursor.withoutFloors(id), null, null, 1, true, View.LIVE, true));
     }
 
     public Future<Result> before(StreamName name, long timeMs) {

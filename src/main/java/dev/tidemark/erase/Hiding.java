@@ -82,6 +82,16 @@ public final class Hiding implements EraseCalls {
 
     @Override
     public Future<Void> eraseThrough(StreamId id, Position bound) {
+        return raiseHorizon(id, bound).compose(raised -> uploadRecord(id));
+    }
+
+    /** Keeps a start from the tier from bringing back events whose erasure a client has seen confirmed. */
+    private Future<Void> uploadRecord(StreamId id) {
+        return of(id, stream -> ports.here().uploadRecord(stream).mapEmpty());
+    }
+
+    /** Erases the events up to a bound, and doesn't wait for the tier to have the record. */
+    Future<Void> raiseHorizon(StreamId id, Position bound) {
         return of(
                 id,
                 stream -> newestThrough(stream, bound)
@@ -132,6 +142,10 @@ public final class Hiding implements EraseCalls {
 
     @Override
     public Future<Void> eraseEvent(StreamId id, Position event) {
+        return addSingle(id, event).compose(added -> uploadRecord(id));
+    }
+
+    private Future<Void> addSingle(StreamId id, Position event) {
         return of(id, stream -> {
             if (stream.settings().value(Setting.CONTENT_TYPE) instanceof String type
                     && !ContentType.base(type).equals(ContentType.JSON)) {

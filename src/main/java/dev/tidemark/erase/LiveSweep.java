@@ -2,80 +2,131 @@ package dev.tidemark.erase;
 
 import dev.tidemark.event.Erasure;
 import dev.tidemark.event.Event;
+import dev.tidemark.event.ReservedType;
 import dev.tidemark.event.id.Position;
 import dev.tidemark.event.id.StripeId;
 import dev.tidemark.keeper.KeeperStream;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
 
-/** Has one stripe's live log trimmed past the erased events, and past the packs that have them. The fold trims, and so never above W. */
-final class LiveSweep {
+/**
+ * Gets erased payloads out of Redis. Has each live log trimmed past the erased events, and past the packs that have them. The fold trims, and
+ * so never above W. Under an acceptance window, the last entries of a quiet stream stay above W for good. These are blanked in their places.
+ */
+final class LiveSweep implements PlaceSweep.Steps {
     private static final int PAGE = 128;
     private static final int WAITS_MAX = 10;
     private static final long WAIT_MS = 500;
+
+    // The largest live log that is blanked. Redis copies all its entries in one step.
+    private static final int BLANKED_EVENTS_MAX = 10_000;
+    private static final long BLANKED_BYTES_MAX = 8 << 20;
+
     private final ErasePorts ports;
-    private final KeeperStream stream;
-    private final StripeId stripe;
-    private final Erasure erasure;
-    /** No erased event has a later entry. */
-    private final long endMs;
+    /** The last blanking. One runs at a time, because each holds a whole live log in memory. Guarded by this. */
+    private Future<?> blanking = Future.succeededFuture();
 
-    private int waits;
-
-    LiveSweep(ErasePorts ports, KeeperStream stream, int stripe, Erasure erasure) {
+    LiveSweep(ErasePorts ports) {
         this.ports = ports;
-        this.stream = stream;
-        this.stripe = stream.stripe(stripe);
-        this.erasure = erasure;
-        endMs = Math.max(
-                stream.newestKnown().ms(),
-                Math.max(erasure.highest().ms(), ports.clock().wallMs()));
     }
 
-    Future<Void> run() {
-        // Under an acceptance window, also an earlier one, an entry may lie anywhere above its event's id.
-        Promise<Position> found = Promise.promise();
-        search(Position.ZERO, Position.ZERO, found);
-        return found.future()
-                .compose(entry -> entry.equals(Position.ZERO) ? Future.succeededFuture() : trim(entry, entry));
+    /** A stripe that fails holds up no other. */
+    @Override
+    public Future<?> sweep(KeeperStream stream, Erasure erasure) {
+        Future<?> all = Future.succeededFuture();
+        for (int stripe = 0; stripe < stream.stripes(); stripe++) {
+            OfStripe next = new OfStripe(stream, stripe, erasure);
+            Future<?> before = all;
+            all = before.transform(ended -> Future.join(before, next.run()));
+        }
+        return all;
     }
 
-    private void search(Position after, Position last, Promise<Position> found) {
-        ports.liveLog()
-                .range(stripe, after, Position.MAX, PAGE)
-                .onComplete(
-                        page -> {
-                            Position entry = page.events().stream()
-                                    .filter(event -> erasure.covers(event.id()))
-                                    .map(Event::entry)
-                                    .reduce(last, Position::max);
-                            if (page.full() && page.last().ms() <= endMs) {
-                                search(page.last(), entry, found);
-                            } else {
-                                found.complete(entry);
-                            }
-                        },
-                        found::fail);
+    @Override
+    public Future<?> sweepShared() {
+        return ports.here().rewriteRedisFile();
     }
 
-    private Future<Void> trim(Position entry, Position through) {
-        stream.sweepBelow(Position.max(stream.sweepsBelow(), through.next()));
-        return ports.here()
-                .store(stream)
-                .compose(trimmed -> ports.liveLog().range(stripe, Position.ZERO, entry, 1))
-                .compose(left -> left.events().isEmpty()
-                        ? Future.succeededFuture()
-                        : ports.liveLog()
-                                .range(stripe, through, ports.reads().watermark(stream), PAGE)
-                                .compose(next -> {
-                                    if (next.full()) {
-                                        return trim(entry, next.last());
-                                    }
-                                    return ++waits > WAITS_MAX
-                                            ? Future.failedFuture(
-                                                    "Redis keeps an erased event until a later one is archived")
-                                            : ports.pause(WAIT_MS)
-                                                    .compose(passed -> trim(entry, Position.max(through, next.last())));
-                                }));
+    private synchronized Future<?> blank(StripeId stripe, Erasure erasure) {
+        blanking = blanking.transform(ended -> ports.liveLog().blank(stripe, erasure, BLANKED_EVENTS_MAX));
+        return blanking;
+    }
+
+    private final class OfStripe {
+        private final KeeperStream stream;
+        private final StripeId stripe;
+        private final Erasure erasure;
+        /** No erased event has a later entry. */
+        private final long endMs;
+
+        private int waits;
+
+        OfStripe(KeeperStream stream, int stripe, Erasure erasure) {
+            this.stream = stream;
+            this.stripe = stream.stripe(stripe);
+            this.erasure = erasure;
+            endMs = Math.max(
+                    stream.newestKnown().ms(),
+                    Math.max(erasure.highest().ms(), ports.clock().wallMs()));
+        }
+
+        Future<?> run() {
+            // Under an acceptance window, also an earlier one, an entry may lie anywhere above its event's id.
+            Promise<Position> found = Promise.promise();
+            search(Position.ZERO, Position.ZERO, found);
+            return found.future()
+                    .compose(entry -> entry.equals(Position.ZERO) ? Future.succeededFuture() : trim(entry, entry));
+        }
+
+        /** Finds the last entry with an erased payload. */
+        private void search(Position after, Position last, Promise<Position> found) {
+            ports.liveLog()
+                    .range(stripe, after, Position.MAX, PAGE)
+                    .onComplete(
+                            page -> {
+                                Position entry = page.events().stream()
+                                        .filter(event ->
+                                                erasure.covers(event.id()) && !ReservedType.isErased(event.type()))
+                                        .map(Event::entry)
+                                        .reduce(last, Position::max);
+                                if (page.full() && page.last().ms() <= endMs) {
+                                    search(page.last(), entry, found);
+                                } else {
+                                    found.complete(entry);
+                                }
+                            },
+                            found::fail);
+        }
+
+        private Future<?> trim(Position entry, Position through) {
+            stream.sweepBelow(Position.max(stream.sweepsBelow(), through.next()));
+            return ports.here()
+                    .trim(stream)
+                    .compose(trimmed -> ports.liveLog().range(stripe, Position.ZERO, entry, 1))
+                    .compose(left -> left.events().isEmpty()
+                            ? Future.succeededFuture()
+                            : trimFurther(entry, through).mapEmpty());
+        }
+
+        private Future<?> trimFurther(Position entry, Position through) {
+            return ports.liveLog()
+                    .range(stripe, through, ports.reads().watermark(stream), PAGE)
+                    .compose(next -> (next.last().isAfter(through)
+                                    ? trim(entry, next.last())
+                                    : blankOrWait(entry, through))
+                            .mapEmpty());
+        }
+
+        private Future<?> blankOrWait(Position entry, Position through) {
+            return ports.liveLog().state(stripe).compose(left -> {
+                if (left.length() <= BLANKED_EVENTS_MAX && left.bytes() <= BLANKED_BYTES_MAX) {
+                    return blank(stripe, erasure).mapEmpty();
+                }
+                return ++waits > WAITS_MAX
+                        ? Future.failedFuture("Redis keeps an erased event until a later one is archived")
+                        : ports.pause(WAIT_MS)
+                                .compose(passed -> trim(entry, through).mapEmpty());
+            });
+        }
     }
 }

@@ -1,6 +1,7 @@
 package dev.tidemark.erase;
 
 import dev.tidemark.event.Erasure;
+import dev.tidemark.event.id.StreamId;
 import dev.tidemark.stream.LiveStream;
 import io.vertx.core.Future;
 
@@ -9,15 +10,34 @@ public interface Places {
     /** Completes when archive and tier have a stream's final events, and the live log is trimmed. */
     Future<?> store(LiveStream stream);
 
+    /** Completes when the tier has a stream's record, or after a few seconds. Never fails. */
+    Future<?> uploadRecord(LiveStream stream);
+
+    // ---- Redis
+
+    /** Folds a stream's final events, and trims its live log as far as that is allowed now. */
+    Future<?> trim(LiveStream stream);
+
+    /** Has our own Redis write its file anew. */
+    Future<?> rewriteRedisFile();
+
+    // ---- the shared queue
+
+    /** True while the shared queue has an outdated record of a stream, and so doesn't know its erasures. */
+    boolean isLeavingQueue(StreamId stream);
+
+    /** Sweeps the shared queue, and its copy in the tier. */
+    Future<?> sweepQueue();
+
+    // ---- a stream's own files
+
+    Future<?> sweepFolder(LiveStream stream, Erasure erasure);
+
+    Future<?> sweepSegments(LiveStream stream, Erasure erasure);
+
+    /** False until the tier is listed. Before that, {@link #hasUnsweptSegment} finds nothing. */
+    boolean knowsSegments();
+
     /** True if a segment with an erased payload counts, such as one that an old owner has uploaded late. No I/O. */
-    boolean isUnswept(LiveStream stream);
-
-    /** Completes when the shared queue has no outdated record of a stream. */
-    Future<?> settle(LiveStream stream);
-
-    /** Sweeps the files that all streams share: the queue, its copy in the tier, and the file of our own Redis. */
-    Future<?> sweepShared();
-
-    /** Sweeps a stream's folder and its segments. */
-    Future<?> sweep(LiveStream stream, Erasure erasure);
+    boolean hasUnsweptSegment(StreamId stream, Erasure erasure);
 }

@@ -5,67 +5,140 @@ import dev.tidemark.event.Erasure;
 import dev.tidemark.event.id.StreamId;
 import dev.tidemark.keeper.KeeperStream;
 import io.vertx.core.Future;
+import java.util.ArrayList;
 import java.util.Collections;
+import java.util.Comparator;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
-import java.util.concurrent.TimeUnit;
-import java.util.function.Function;
-import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
+import java.util.function.BiFunction;
+import java.util.function.Supplier;
+import java.util.stream.Collectors;
 
 /**
- * Removes erased payloads from all places of a shard. A <b>round</b> takes all streams with erasures once the oldest has waited for a quarter of
- * {@code erase_within}, so that they share the rewrites. It follows the way of an event, so that no place gets a payload back from an earlier
- * one: live log, shared files, folder and segments. Only then the record says that the erasures are swept, so a kill at any step loses nothing.
+ * Removes erased payloads from all places of a shard: Redis, the shared queue, the streams' folders, and their segments. Each place has its own
+ * {@link PlaceSweep}, and none waits for another. No place gets a payload back from another one, because each new copy is blanked. A stream's
+ * record shows an erasure as swept only after all four places, so a kill at any step loses nothing.
  */
 public final class Sweeper {
-    private static final Logger LOG = LoggerFactory.getLogger(Sweeper.class);
     private final ErasePorts ports;
-    /** The streams to sweep, with the times of their oldest erasures. Guarded by this, like the next three. */
-    private final Map<StreamId, Long> pending = new LinkedHashMap<>();
+    private final PlaceSweep segments;
+    private final List<PlaceSweep> places;
 
+    // Guarded by this.
     private final Map<StreamId, Integer> singlesByStream = new HashMap<>();
-    private long singles;
-    private long oldestMs = Long.MAX_VALUE;
+    /** The erasures that wait for the listing of the tier. A server without the tier may have swept them. */
+    private final Map<StreamId, Erasure> uncompared = new LinkedHashMap<>();
 
-    private long notBeforeNs;
-    private volatile String trouble = "";
+    private long singles;
 
     public Sweeper(ErasePorts ports) {
         this.ports = ports;
-        notBeforeNs = ports.clock().monotonicNs();
+        segments = ofOwnFiles((stream, erasure) -> ports.here().sweepSegments(stream, erasure));
+        places = List.of(
+                new PlaceSweep(ports, new LiveSweep(ports), this::storeProgress),
+                new PlaceSweep(ports, new InQueue(), this::storeProgress),
+                ofOwnFiles((stream, erasure) -> ports.here().sweepFolder(stream, erasure)),
+                segments);
     }
 
-    /** Tells of a stream that was found or deleted, or has another record or archive. Any thread. */
+    private final class InQueue implements PlaceSweep.Steps {
+        @Override
+        public boolean isReady(StreamId stream) {
+            return !ports.here().isLeavingQueue(stream);
+        }
+
+        @Override
+        public Future<?> sweepShared() {
+            return ports.here().sweepQueue();
+        }
+    }
+
+    private PlaceSweep ofOwnFiles(BiFunction<KeeperStream, Erasure, Future<?>> sweep) {
+        PlaceSweep.Steps steps = new PlaceSweep.Steps() {
+            @Override
+            public Future<?> sweep(KeeperStream stream, Erasure erasure) {
+                return ports.streams()
+                        .whileOpen(
+                                stream.id(), () -> sweep.apply(stream, erasure).mapEmpty());
+            }
+        };
+        return new PlaceSweep(ports, steps, this::storeProgress);
+    }
+
+    /** Notes a stream that was found or deleted, or has another record or archive. Any thread. */
     public void changed(KeeperStream stream) {
         if (stream.erasure().isEmpty()) {
             return;
         }
-        note(stream.record());
-        Places places = ports.places();
         if (stream.isDeleted()) {
             count(stream.id(), 0);
-        } else if (places != null && places.isUnswept(stream)) {
-            add(stream.id(), ports.clock().wallMs());
+            places.forEach(place -> place.forget(stream.id()));
+        } else {
+            note(stream.record());
         }
     }
 
     /** Any thread. */
     public void note(StreamRecord record) {
         Erasure erasure = record.erasure();
+        if (erasure.isEmpty()) {
+            return;
+        }
         count(record.id(), erasure.entries());
-        if (!erasure.isSwept()) {
-            add(record.id(), erasure.sinceMs());
+        long stamp = erasure.stamp();
+        places.forEach(place -> place.note(record.id(), erasure, stamp));
+        compareWithTier(record.id(), erasure);
+    }
+
+    private void compareWithTier(StreamId stream, Erasure erasure) {
+        Places here = ports.places();
+        if (here == null) {
+            return;
+        }
+        if (!here.knowsSegments()) {
+            synchronized (this) {
+                uncompared.put(stream, erasure);
+            }
+        } else if (here.hasUnsweptSegment(stream, erasure)) {
+            segments.add(stream, ports.clock().wallMs());
         }
     }
 
-    private synchronized void add(StreamId stream, long sinceMs) {
-        pending.merge(stream, sinceMs, Math::min);
-        oldestMs = Math.min(oldestMs, sinceMs);
+    private Future<?> compareOnceListed() {
+        Places here = ports.places();
+        if (here != null && here.knowsSegments()) {
+            takeUncompared().forEach(this::compareWithTier);
+        }
+        return Future.succeededFuture();
+    }
+
+    private synchronized Map<StreamId, Erasure> takeUncompared() {
+        Map<StreamId, Erasure> all = new LinkedHashMap<>(uncompared);
+        uncompared.clear();
+        return all;
+    }
+
+    /** Lets a stream's record show the erasures that all places have swept. */
+    private Future<?> storeProgress(KeeperStream stream) {
+        List<PlaceSweep.Swept> all = new ArrayList<>();
+        for (PlaceSweep place : places) {
+            PlaceSweep.Swept swept = place.swept(stream.id());
+            if (swept == null) {
+                return Future.succeededFuture();
+            }
+            all.add(swept);
+        }
+        PlaceSweep.Swept least = Collections.min(all, Comparator.comparingLong(PlaceSweep.Swept::stamp));
+        return ports.streams()
+                .revise(
+                        stream,
+                        now -> now.isSwept() || least.stamp() < now.swept()
+                                ? now
+                                : now.sweptThrough(least.stamp(), least.beganMs()))
+                .onSuccess(stored -> note(stream.record()));
     }
 
     private synchronized void count(StreamId stream, int now) {
@@ -78,106 +151,28 @@ public final class Sweeper {
         return singles;
     }
 
-    /** Age of the oldest erasure that isn't swept. A clock that was set back must not put a sweep off. */
-    public synchronized long lagMs() {
-        return pending.isEmpty() ? 0 : Math.abs(ports.clock().wallMs() - oldestMs);
+    /** Age of the oldest erasure that isn't swept. */
+    public long lagMs() {
+        return places.stream().mapToLong(PlaceSweep::lagMs).max().orElse(0);
     }
 
     /** Empty if all is well. */
     public String warning() {
+        String trouble = places.stream()
+                .map(PlaceSweep::trouble)
+                .filter(one -> !one.isEmpty())
+                .distinct()
+                .collect(Collectors.joining("; "));
         return !trouble.isEmpty()
                 ? trouble
                 : lagMs() > ports.withinMs() ? "erased events have been in the files for longer than erase_within" : "";
     }
 
-    /** Runs a round if one is due. One call at a time. */
-    public Future<?> beat() {
-        if (lagMs() <= ports.withinMs() / 4 || ports.clock().monotonicNs() - notBeforeNs < 0) {
-            return Future.succeededFuture();
-        }
-        return new Round().run();
-    }
-
-    private synchronized List<StreamId> waiting() {
-        return List.copyOf(pending.keySet());
-    }
-
-    private synchronized void done(StreamId id, @Nullable KeeperStream stream) {
-        pending.remove(id);
-        if (stream != null) {
-            note(stream.record());
-        }
-    }
-
-    private synchronized void findOldest() {
-        oldestMs = pending.values().stream().reduce(Long.MAX_VALUE, Math::min);
-    }
-
-    private final class Round {
-        private final long beganMs = ports.clock().wallMs();
-        /** The streams that have left the live log, with the erasures of that moment. */
-        private final Map<StreamId, Erasure> taken = Collections.synchronizedMap(new LinkedHashMap<>());
-
-        private volatile String failure = "";
-
-        Future<?> run() {
-            return each(waiting(), this::begin)
-                    .compose(begun -> taken.isEmpty()
-                            ? Future.succeededFuture()
-                            : ports.here().sweepShared())
-                    .compose(shared -> each(List.copyOf(taken.keySet()), this::finish))
-                    .andThen(ended -> {
-                        trouble = ended.failed()
-                                ? "erased events stay in the shared files: "
-                                        + ended.cause().getMessage()
-                                : failure;
-                        notBeforeNs =
-                                ports.clock().monotonicNs() + TimeUnit.MILLISECONDS.toNanos(ports.withinMs() / 16);
-                        findOldest();
-                    });
-        }
-
-        private Future<?> each(List<StreamId> ids, Function<KeeperStream, Future<?>> step) {
-            return InTurns.run(
-                    ports,
-                    ids,
-                    id -> {
-                        KeeperStream stream = ports.streams().find(id);
-                        if (stream == null || stream.isDeleted()) {
-                            done(id, null);
-                            return Future.succeededFuture();
-                        }
-                        return step.apply(stream);
-                    },
-                    (id, why) -> {
-                        if (failure.isEmpty() && ports.streams().find(id) != null) {
-                            failure = "erased events of stream '" + id.name() + "' stay in its files: "
-                                    + why.getMessage();
-                            LOG.warn("{}", failure);
-                        }
-                    });
-        }
-
-        private Future<?> begin(KeeperStream stream) {
-            Erasure erasure = stream.erasure();
-            Future<?> all = ports.here().settle(stream);
-            for (int stripe = 0; stripe < stream.stripes(); stripe++) {
-                LiveSweep live = new LiveSweep(ports, stream, stripe, erasure);
-                all = all.compose(before -> live.run());
-            }
-            return all.onSuccess(trimmed -> taken.put(stream.id(), erasure));
-        }
-
-        private Future<?> finish(KeeperStream stream) {
-            Erasure erasure = Objects.requireNonNull(taken.get(stream.id()));
-            return ports.streams()
-                    .whileOpen(
-                            stream.id(),
-                            () -> ports.here()
-                                    .sweep(stream, erasure)
-                                    .compose(swept -> ports.streams()
-                                            .revise(stream, now -> now.sweptThrough(erasure.stamp(), beganMs))))
-                    .onSuccess(noted -> done(stream.id(), stream));
-        }
+    /** The periodic jobs. Each must repeat by itself, one call at a time, so that none waits for another. */
+    public List<Supplier<Future<?>>> beats() {
+        List<Supplier<Future<?>>> beats = new ArrayList<>();
+        beats.add(this::compareOnceListed);
+        places.forEach(place -> beats.add(place::beat));
+        return beats;
     }
 }

@@ -160,9 +160,9 @@ public record Erasure(
                 : event;
     }
 
-    /** Events for a reader, with blanks for the single ones. Each keeps its cursor. The same list if none is erased. */
+    /** Events in any order, with blanks for the erased ones. Each keeps its cursor. The same list if none is erased. */
     public List<Slice> forReader(List<Slice> events) {
-        if (singles.isEmpty()) {
+        if (isEmpty()) {
             return events;
         }
         List<Slice> shown = new ArrayList<>();
@@ -171,7 +171,7 @@ public record Erasure(
             Chunk chunk = slice.chunk();
             int from = slice.from();
             for (int i = from; i < slice.to(); i++) {
-                if (singles.containsKey(chunk.position(i))) {
+                if (covers(chunk.position(i))) {
                     shown.add(new Slice(chunk, from, i));
                     shown.add(blank(chunk, i));
                     from = i + 1;

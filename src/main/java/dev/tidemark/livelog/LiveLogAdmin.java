@@ -1,9 +1,11 @@
 package dev.tidemark.livelog;
 
+import dev.tidemark.event.Erasure;
 import dev.tidemark.event.id.StreamId;
+import dev.tidemark.event.id.StripeId;
 import io.vertx.core.Future;
 
-/** Makes and removes a stream's data in Redis. */
+/** Makes, blanks and removes a stream's data in Redis. */
 public interface LiveLogAdmin {
     /**
      * Makes the keys of a new stream, and its copy in the registry. Existing keys stay; an existing copy is replaced.
@@ -14,4 +16,10 @@ public interface LiveLogAdmin {
 
     /** Removes the keys of one incarnation of a stream, its seam copy and its copy in the registry. No error if any of these is missing. */
     Future<Void> delete(StreamId stream, int stripes);
+
+    /**
+     * Puts blanks in the place of a stripe's erased events, all in one step. Entry ids, counts and the key's position stay. Fails if the key
+     * has more entries than {@code entriesMax}, or consumer groups of other programs.
+     */
+    Future<Void> blank(StripeId stripe, Erasure erasure, int entriesMax);
 }

@@ -1,5 +1,6 @@
 package dev.tidemark.livelog;
 
+import dev.tidemark.event.Erasure;
 import dev.tidemark.event.id.Position;
 import dev.tidemark.event.id.StreamId;
 import dev.tidemark.event.id.StripeId;
@@ -82,5 +83,10 @@ public final class ManagedLiveLog implements LiveLogReader, LiveLogTrimmer, Live
     @Override
     public Future<Void> delete(StreamId stream, int stripes) {
         return isAdopted(stream) ? Future.succeededFuture() : admin.delete(stream, stripes);
+    }
+
+    @Override
+    public Future<Void> blank(StripeId stripe, Erasure erasure, int entriesMax) {
+        return isAdopted(stripe.stream()) ? Future.succeededFuture() : admin.blank(stripe, erasure, entriesMax);
     }
 }

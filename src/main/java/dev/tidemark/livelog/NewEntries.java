@@ -56,6 +56,14 @@ public record NewEntries(List<Event> events, List<Block> packs, long packedBefor
         return new NewEntries(events, packs, packedBefore);
     }
 
+    /** Packs the events that were one pack before some of them became blanks. */
+    public static Block onePack(int stripe, List<Event> events) {
+        try (BlockWriter writer = BlockWriter.borrow()) {
+            events.forEach(event -> writer.add(stripe, event));
+            return writer.finishPack();
+        }
+    }
+
     /** The count of {@link #packedBefore} for the next append. */
     public long packedAfter() {
         return packs.isEmpty() ? packedBefore : packedBefore + events.size() - packs.size();

@@ -11,11 +11,16 @@ public final class ReadProblems {
 
     /** The reader's next events are gone. */
     public static Problem gone(Generation generation, Gap.Reason reason, Position earliest) {
+        boolean hasExpired = reason == Gap.Reason.EXPIRED;
+        String what = "events behind the position " + (hasExpired ? "were removed by retention" : "are missing");
+        if (earliest.equals(Position.ZERO)) {
+            return new Problem(Problem.Kind.EXPIRED, what + "; none is left");
+        }
         String id = generation.idText(earliest);
-        String what = reason == Gap.Reason.EXPIRED
-                ? "events behind the position were removed by retention; the earliest is "
-                : "events behind the position are missing; the earliest that is there is ";
-        return new Problem(Problem.Kind.EXPIRED, what + id).with("earliest", id);
+        return new Problem(
+                        Problem.Kind.EXPIRED,
+                        what + (hasExpired ? "; the earliest is " : "; the earliest that is there is ") + id)
+                .with("earliest", id);
     }
 
     public static Problem tooSlow() {

@@ -345,7 +345,7 @@ public final class Shard {
         streams.watch(changed);
         streams.watchStorage(changed);
         streams.watchYoung(sweeper::note);
-        work.every(BackgroundWork.OFTEN_MS, "erased events can't be swept", sweeper::beat);
+        sweeper.beats().forEach(beat -> work.every(BackgroundWork.OFTEN_MS, "erased events can't be swept", beat));
         work.every(BackgroundWork.OFTEN_MS, "old events can't be erased", aging::beat);
     }
 

@@ -3,9 +3,11 @@ package dev.tidemark.spread;
 import dev.tidemark.event.chunk.Slice;
 import dev.tidemark.event.filter.Skipped;
 import dev.tidemark.event.id.Cursor;
+import dev.tidemark.event.id.Gap;
 import dev.tidemark.event.id.Position;
 import dev.tidemark.event.id.Problem;
 import dev.tidemark.read.ReadPage;
+import dev.tidemark.read.ReadProblems;
 import dev.tidemark.read.ReadRequest;
 import dev.tidemark.read.Reads;
 import dev.tidemark.read.View;
@@ -68,7 +70,8 @@ final class SpreadRange implements Reads.Scan {
                             standing.unsure().isEmpty()))
                     .recover(failure -> SpreadPorts.is(Problem.Kind.EXPIRED, failure)
                             ? stream.earliest(standing, holdMs)
-                                    .compose(earliest -> Future.failedFuture(expired(stream.spread, earliest)))
+                                    .compose(earliest -> Future.failedFuture(ReadProblems.gone(
+                                            stream.spread.generation(), Gap.Reason.EXPIRED, earliest)))
                             : Future.failedFuture(failure));
         });
     }
@@ -113,17 +116,9 @@ final class SpreadRange implements Reads.Scan {
         for (int member = 0; member < standing.spread().members(); member++) {
             if (Position.min(through, standing.expired(member))
                     .isAfter(place.in(member).position())) {
-                throw expired(standing.spread(), standing.earliest());
+                throw ReadProblems.gone(standing.spread().generation(), Gap.Reason.EXPIRED, standing.earliest());
             }
         }
-    }
-
-    private static Problem expired(Spread spread, Position earliest) {
-        String id = spread.generation().idText(earliest);
-        return new Problem(
-                        Problem.Kind.EXPIRED,
-                        "events behind the position were removed by retention; the earliest is " + id)
-                .with("earliest", id);
     }
 
     private void endIfThrough(Lane lane) {

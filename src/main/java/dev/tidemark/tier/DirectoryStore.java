@@ -102,9 +102,7 @@ public final class DirectoryStore implements ObjectStore {
     private void collect(Path directory, String prefix, List<Stored> found) throws IOException {
         try (DirectoryStream<Path> entries = Files.newDirectoryStream(directory)) {
             for (Path entry : entries) {
-                String name = root.relativize(entry)
-                        .toString()
-                        .replace(root.getFileSystem().getSeparator(), "/");
+                String name = nameOf(entry);
                 if (!name.startsWith(prefix) || (name.endsWith(UNFINISHED) && !Files.isDirectory(entry))) {
                     continue;
                 }
@@ -133,6 +131,28 @@ public final class DirectoryStore implements ObjectStore {
         } else if (name.startsWith(Tombstones.ROOT) && Files.exists(Disk.directoryOf(file))) {
             removeRest(Disk.directoryOf(file));
         }
+    }
+
+    /** Marks stay, because any node may be writing one. They have no events. */
+    @Override
+    public void removeUnfinished(String folder) throws IOException {
+        BlockingCalls.check();
+        removeUnfinished(root.resolve(folder));
+    }
+
+    private void removeUnfinished(Path directory) throws IOException {
+        for (Path entry : Disk.entries(directory)) {
+            if (Files.isDirectory(entry)) {
+                removeUnfinished(entry);
+            } else if (entry.toString().endsWith(UNFINISHED) && !FormatMark.isMark(nameOf(entry))) {
+                Files.deleteIfExists(entry);
+                Disk.REAL.forceDirectory(directory);
+            }
+        }
+    }
+
+    private String nameOf(Path file) {
+        return root.relativize(file).toString().replace(root.getFileSystem().getSeparator(), "/");
     }
 
     /** A stream's last record goes after all its objects. Empty directories are left then, and files that a crash has cut short. */

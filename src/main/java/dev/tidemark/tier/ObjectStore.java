@@ -90,6 +90,13 @@ public interface ObjectStore {
     /** Removes an object; no error if there is none. */
     void delete(String name) throws IOException;
 
+    /**
+     * Removes the bytes of writes that a kill has cut short, which no listing shows. A write that is under way in that folder may fail.
+     *
+     * @param folder a prefix that ends with {@code /}
+     */
+    default void removeUnfinished(String folder) throws IOException {}
+
     /** Does the local work before a first request, which takes seconds on a busy machine. That request reports any failure. */
     default void prepare() {}
 

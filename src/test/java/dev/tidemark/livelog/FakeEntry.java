@@ -1,8 +1,10 @@
 package dev.tidemark.livelog;
 
 import dev.tidemark.block.Block;
+import dev.tidemark.event.Erasure;
 import dev.tidemark.event.Event;
 import dev.tidemark.event.id.Position;
+import dev.tidemark.event.id.StripeId;
 import dev.tidemark.livelog.entry.EntryDecoder;
 import io.vertx.core.buffer.Buffer;
 import io.vertx.redis.client.Response;
@@ -76,6 +78,20 @@ public record FakeEntry(PageWalk.Entry read, EntryEnd counts, Buffer block) {
     FakeEntry damaged() {
         int last = block.length() - 1;
         return pack(id(), counts, block.copy().setByte(last, (byte) (block.getByte(last) + 1)));
+    }
+
+    FakeEntry blanked(StripeId stripe, Erasure erasure) {
+        if (events().stream().noneMatch(event -> erasure.covers(event.id()))) {
+            return this;
+        }
+        List<Event> blanked = events().stream().map(erasure::apply).toList();
+        return blanked.size() == 1
+                ? plain(blanked.get(0), counts.packedBefore())
+                : pack(
+                        id(),
+                        counts,
+                        Buffer.buffer(
+                                NewEntries.onePack(stripe.index(), blanked).bytes()));
     }
 
     /** This pack as it must not be stored. */

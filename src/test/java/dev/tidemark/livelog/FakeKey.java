@@ -1,5 +1,6 @@
 package dev.tidemark.livelog;
 
+import dev.tidemark.event.Erasure;
 import dev.tidemark.event.Event;
 import dev.tidemark.event.id.Position;
 import dev.tidemark.event.id.StripeId;
@@ -161,6 +162,14 @@ final class FakeKey {
                         .events(below.size(), below.lastEntry().getValue().counts());
         below.clear();
         return count;
+    }
+
+    void blank(StripeId stripe, Erasure erasure, int entriesMax) {
+        if (entries.size() > entriesMax) {
+            throw new LiveLogException(LiveLogException.Kind.REFUSED, "too many entries to be copied");
+        }
+        entries.replaceAll((id, entry) -> entry.blanked(stripe, erasure));
+        highestRemoved = Position.ZERO;
     }
 
     List<Event> events() {

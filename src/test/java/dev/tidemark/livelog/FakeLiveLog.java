@@ -1,6 +1,7 @@
 package dev.tidemark.livelog;
 
 import com.google.errorprone.annotations.CanIgnoreReturnValue;
+import dev.tidemark.event.Erasure;
 import dev.tidemark.event.Event;
 import dev.tidemark.event.id.Position;
 import dev.tidemark.event.id.StreamId;
@@ -444,6 +445,17 @@ public final class FakeLiveLog implements LiveLogReader, LiveLogTrimmer, LiveLog
         return once(Command.TRIM, "trim " + stripe + " " + minId, () -> {
             FakeKey key = keys.get(stripe);
             return key == null ? 0 : own(stripe, key).trim(minId);
+        });
+    }
+
+    @Override
+    public Future<Void> blank(StripeId stripe, Erasure erasure, int entriesMax) {
+        return once(Command.TRIM, "blank " + stripe, () -> {
+            FakeKey key = keys.get(stripe);
+            if (key != null) {
+                own(stripe, key).blank(stripe, erasure, entriesMax);
+            }
+            return null;
         });
     }
 

@@ -1,5 +1,6 @@
 package dev.tidemark.livelog;
 
+import dev.tidemark.event.Erasure;
 import dev.tidemark.event.id.Position;
 import dev.tidemark.event.id.StreamId;
 import dev.tidemark.event.id.StreamName;
@@ -256,6 +257,11 @@ public final class FakePrefix implements LiveLog {
     @Override
     public Future<LiveLogState> state(StripeId stripe) {
         return ifOurs(() -> redis.state(stripe));
+    }
+
+    @Override
+    public Future<Void> blank(StripeId stripe, Erasure erasure, int entriesMax) {
+        return ifOurs(() -> redis.blank(stripe, erasure, entriesMax));
     }
 
     @Override

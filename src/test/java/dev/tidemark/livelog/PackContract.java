@@ -7,6 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import com.google.errorprone.annotations.CanIgnoreReturnValue;
 import dev.tidemark.event.BodyHash;
 import dev.tidemark.event.ContentType;
+import dev.tidemark.event.Erasure;
 import dev.tidemark.event.Event;
 import dev.tidemark.event.EventExtras;
 import dev.tidemark.event.Producer;
@@ -343,5 +344,41 @@ public abstract class PackContract extends LiveLogContract {
             answers.add(told == null ? name : name + " " + told);
             return Future.succeededFuture();
         });
+    }
+
+    @Test
+    void blanksTakeThePlacesOfErasedEventsAndAllElseStays() {
+        plain(1, 3);
+        packed(4, 9);
+        plain(10, 11);
+        packed(12, 14);
+        await(onLoop(() -> appender.fence(stripe, at(15))));
+        LiveLogState before = state();
+        LiveLogCensus counted = census();
+        List<Event> events = all().events();
+        Erasure erasure = Erasure.NONE
+                .raised(at(1), 1, at(2), 1)
+                .with(at(6), 2)
+                .with(at(10), 3)
+                .with(at(14), 4);
+
+        var unused = kindOf(admin().blank(stripe, erasure, 6));
+        assertEquals(described(events), described(all().events()));
+
+        await(admin().blank(stripe, erasure, 7));
+        assertEquals(described(events.stream().map(erasure::apply).toList()), described(all().events()));
+        LiveLogState after = state();
+        assertEquals(
+                List.of(before.length(), before.first(), before.last(), at(15), before.packed()),
+                List.of(after.length(), after.first(), after.last(), after.lastGenerated(), after.packed()));
+        assertEquals(counted, census());
+        packed(16, 18);
+        assertEquals(14, await(trimmer().trim(stripe, at(16))));
+    }
+
+    private static List<String> described(List<Event> events) {
+        return events.stream()
+                .map(event -> event + " " + event.entry() + " " + new String(event.payload(), StandardCharsets.UTF_8))
+                .toList();
     }
 }

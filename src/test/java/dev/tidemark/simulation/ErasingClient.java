@@ -3,39 +3,60 @@ package dev.tidemark.simulation;
 import com.google.errorprone.annotations.CanIgnoreReturnValue;
 import dev.tidemark.archive.queue.ArchiveFolder;
 import dev.tidemark.event.chunk.Slice;
+import dev.tidemark.event.id.Cursor;
 import dev.tidemark.event.id.EventId;
+import dev.tidemark.event.id.Gap;
 import dev.tidemark.event.id.Position;
+import dev.tidemark.event.id.Problem;
+import dev.tidemark.event.id.StreamId;
 import dev.tidemark.event.id.StreamName;
 import dev.tidemark.ingest.AppendRequest;
 import dev.tidemark.ingest.ProducerHeaders;
+import dev.tidemark.read.ReadRequest;
+import dev.tidemark.read.Reads;
 import dev.tidemark.read.Seam;
 import dev.tidemark.read.StreamAudit;
+import dev.tidemark.read.SubscribeRequest;
+import dev.tidemark.read.Subscriber;
+import dev.tidemark.read.Subscription;
 import dev.tidemark.read.View;
 import dev.tidemark.simulation.machine.World;
 import io.vertx.core.Future;
+import io.vertx.core.Vertx;
 import java.io.IOException;
+import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.NavigableMap;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.function.Consumer;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
-/** A client that appends to a stream of its own, and erases there. No later read has an erased payload, and no other event changes. */
+/**
+ * A client that appends to a stream of its own, and erases there: single events, and those before an id or a cursor. Readers run beside the
+ * erasures. No later read has an erased payload, and no other event changes.
+ */
 final class ErasingClient {
     static final String BLANK = "{erased:true}";
     private static final StreamName NAME = new StreamName("oblivious");
+    /** Most reads of one reader beside an erasure. */
+    private static final int READS_MAX = 12;
+
     private final World world;
     private final Site site;
     private final Model model;
     private final StreamKind kind;
     private final ScriptedClient client;
+    private final Map<String, Object> settings;
 
     private final NavigableMap<Position, String> events = new TreeMap<>();
+    /** The cursors of the appends. */
+    private final List<Cursor> cursors = new ArrayList<>();
     /** The erasures that were asked for, and those that were confirmed. */
     private final Set<Position> tried = new HashSet<>();
 
@@ -51,6 +72,13 @@ final class ErasingClient {
         this.model = model;
         this.kind = kind;
         client = new ScriptedClient(world, site);
+        settings = new TreeMap<>(kind.settings);
+        if (kind == StreamKind.WINDOWED && world.planDice.oneIn(2)) {
+            settings.put("stripes", 2);
+        }
+        if (!world.planDice.oneIn(3)) {
+            settings.put("tail_capacity", 1);
+        }
     }
 
     static String text(Position id) {
@@ -63,8 +91,10 @@ final class ErasingClient {
             create();
         } else if (dice < 4 || events.isEmpty()) {
             append();
-        } else if (dice < 7) {
-            erase(dice == 6);
+        } else if (dice < 6) {
+            eraseOne();
+        } else if (dice < 8) {
+            eraseOld();
         } else {
             read();
         }
@@ -73,7 +103,7 @@ final class ErasingClient {
     private void create() {
         exists = site.owner.await(
                 "a creation",
-                site.send(NAME, "create " + NAME, backend -> backend.ingest().put(NAME, kind.settings)));
+                site.send(NAME, "create " + NAME, backend -> backend.ingest().put(NAME, settings)));
     }
 
     private void append() {
@@ -85,6 +115,7 @@ final class ErasingClient {
 
     private void append(List<String> batch, int member) {
         client.connection = "c" + sent;
+        client.eventTimeMs = kind.hasWindow() ? world.time.wallMs() - world.random.nextInt(900) : 0;
         var request = client.appending(
                 NAME.value(),
                 "application/x-ndjson",
@@ -97,31 +128,117 @@ final class ErasingClient {
                                 site.shardOf(NAME, member),
                                 "append to " + NAME,
                                 backend -> request.apply(kind.members() == 1 ? backend : backend.of(NAME, member)))
-                        .onSuccess(stored -> IntStream.range(0, batch.size())
-                                .forEach(i -> events.put(stored.ids().get(i).position(), batch.get(i)))));
+                        .onSuccess(stored -> {
+                            cursors.add(stored.cursor());
+                            IntStream.range(0, batch.size())
+                                    .forEach(i -> events.put(stored.ids().get(i).position(), batch.get(i)));
+                        }));
     }
 
-    private void erase(boolean areOld) {
-        Position id = world.oneOf(List.copyOf(events.keySet()));
-        if (areOld) {
-            triedThrough = Position.max(triedThrough, id.previous());
-        } else {
-            tried.add(id);
-        }
-        site.send(
-                        NAME,
-                        "erase " + (areOld ? "before " : "") + id,
-                        backend -> areOld
-                                ? backend.erasures().before(NAME, text(id))
-                                : backend.erasures().event(NAME, text(id)))
+    private void eraseOne() {
+        eraseOne(world.oneOf(List.copyOf(events.keySet())));
+    }
+
+    @CanIgnoreReturnValue
+    private Future<?> eraseOne(Position id) {
+        tried.add(id);
+        return site.send(NAME, "erase " + id, backend -> backend.erasures().event(NAME, text(id)))
                 .onSuccess(done -> {
                     world.note("erasures");
-                    if (areOld) {
-                        erasedThrough = Position.max(erasedThrough, id.previous());
-                    } else {
-                        erased.add(id);
+                    erased.add(id);
+                });
+    }
+
+    /** Mostly erases a single event first, so that the horizon passes a blank. */
+    private void eraseOld() {
+        Cursor cursor = world.oneIn(2) ? world.oneOf(cursors) : null;
+        Position before = cursor == null ? world.oneOf(List.copyOf(events.keySet())) : cursor.position();
+        String bound = cursor == null ? text(before) : cursor.toString();
+        Position passed = events.lowerKey(before);
+        if (passed != null && passed.isAfter(triedThrough) && !world.oneIn(4)) {
+            site.owner.await("an erasure", eraseOne(passed));
+        }
+        triedThrough = Position.max(triedThrough, before.previous());
+        Future<?> erasing = site.send(
+                        NAME,
+                        "erase before " + bound,
+                        backend -> backend.erasures().before(NAME, bound))
+                .onSuccess(done -> {
+                    world.note(cursor == null ? "erasures before an id" : "erasures before a cursor");
+                    erasedThrough = Position.max(erasedThrough, before.previous());
+                });
+        readBeside(erasing, true, READS_MAX);
+        readBeside(erasing, world.oneIn(2), READS_MAX);
+        follow();
+    }
+
+    /** Reads the whole stream again and again, while an erasure is under way. */
+    private void readBeside(Future<?> erasing, boolean descending, int readsLeft) {
+        Predicate<Position> isErased = erasedNow();
+        List<Position> due = List.copyOf(events.keySet());
+        ReadRequest all = new ReadRequest(null, null, null, null, Long.MAX_VALUE, descending, View.LIVE, true);
+        Map<Position, String> got = new TreeMap<>();
+        site.send("read " + NAME, backend -> backend.reads().scan(NAME, all).compose(scan -> pull(scan, got)))
+                .onSuccess(complete -> {
+                    world.count("reads beside an erasure");
+                    check(due, got, complete, isErased);
+                    if (!erasing.isComplete() && readsLeft > 1) {
+                        readBeside(erasing, descending, readsLeft - 1);
                     }
                 });
+    }
+
+    /** Gives true if the read is complete. */
+    private static Future<Boolean> pull(Reads.Scan scan, Map<Position, String> got) {
+        return scan.next(1_000, 1 << 16).compose(page -> {
+            got.putAll(byId(page.events()));
+            return page.end() || !page.complete() ? Future.succeededFuture(page.complete()) : pull(scan, got);
+        });
+    }
+
+    /** Subscribes from the earliest event for a second. */
+    private void follow() {
+        Predicate<Position> isErased = erasedNow();
+        Subscriber subscriber = new EventsOnly(slices -> {
+            Map<Position, String> got = byId(slices);
+            check(got.keySet().stream().filter(events::containsKey).toList(), got, false, isErased);
+        });
+        SubscribeRequest request =
+                new SubscribeRequest("earliest", -1, View.LIVE, false, SubscribeRequest.Slow.ARCHIVE);
+        var unused = site.send("follow " + NAME, backend -> {
+            Subscription subscription = backend.reads().subscribe(NAME, request, subscriber);
+            return Future.succeededFuture(Vertx.currentContext().owner().setTimer(1_000, over -> subscription.close()));
+        });
+    }
+
+    private static Map<Position, String> byId(List<Slice> slices) {
+        Map<Position, String> texts = new TreeMap<>();
+        for (Slice slice : slices) {
+            List<String> payloads = ScriptedClient.texts(List.of(slice));
+            for (int i = slice.from(); i < slice.to(); i++) {
+                texts.put(slice.chunk().position(i), payloads.get(i - slice.from()));
+            }
+        }
+        return texts;
+    }
+
+    /** @param isErased the erasures that were confirmed before the read began */
+    private void check(List<Position> due, Map<Position, String> got, boolean complete, Predicate<Position> isErased) {
+        for (Position id : due) {
+            String text = got.get(id);
+            boolean mayBeOld = !id.isAfter(triedThrough);
+            world.check(
+                    text == null
+                            ? mayBeOld || !complete || model.hasLostData()
+                            : text.equals(BLANK)
+                                    ? mayBeOld || tried.contains(id)
+                                    : text.equals(events.get(id)) && !isErased.test(id),
+                    "%s has %s as %s; complete: %s",
+                    NAME,
+                    id,
+                    text,
+                    complete);
+        }
     }
 
     private Predicate<Position> erasedNow() {
@@ -135,35 +252,16 @@ final class ErasingClient {
         Predicate<Position> isErased = erasedNow();
         List<Position> due = List.copyOf(events.keySet());
         return site.send("tail " + NAME, backend -> backend.reads().tail(NAME, 5_000, View.LIVE, 1 << 20))
-                .onSuccess(tail -> {
-                    Map<Position, String> got = new TreeMap<>();
-                    tail.events()
-                            .forEach(slice -> IntStream.range(slice.from(), slice.to())
-                                    .forEach(i -> got.put(
-                                            slice.chunk().position(i),
-                                            ScriptedClient.texts(List.of(new Slice(slice.chunk(), i, i + 1)))
-                                                    .get(0))));
-                    for (Position id : due) {
-                        String text = got.get(id);
-                        boolean mayBeOld = !id.isAfter(triedThrough);
-                        world.check(
-                                text == null
-                                        ? mayBeOld || !tail.complete() || model.hasLostData()
-                                        : text.equals(BLANK)
-                                                ? mayBeOld || tried.contains(id)
-                                                : text.equals(events.get(id)) && !isErased.test(id),
-                                "%s has %s as %s; complete: %s",
-                                NAME,
-                                id,
-                                text,
-                                tail.complete());
-                    }
-                });
+                .onSuccess(tail -> check(due, byId(tail.events()), tail.complete(), isErased));
     }
 
     /** Waits for the sweep while nothing fails, searches all places, and deletes the stream. */
     void end() throws IOException {
         create();
+        if (!events.isEmpty()) {
+            // Nothing follows this event, so no later fold helps its sweep.
+            site.owner.await("an erasure", eraseOne(events.lastKey()));
+        }
         for (int looks = 0; isSweeping(); looks++) {
             String trouble = site.shards()
                     .map(shard -> shard.figures().sweeper().warning())
@@ -213,5 +311,35 @@ final class ErasingClient {
                 .result()
                 .erased();
         return state != null && state.isSweeping();
+    }
+
+    private record EventsOnly(Consumer<List<Slice>> taker) implements Subscriber {
+        @Override
+        public void events(List<Slice> events) {
+            taker.accept(events);
+        }
+
+        @Override
+        public boolean writable() {
+            return true;
+        }
+
+        @Override
+        public void hello(StreamId stream, Cursor cursor, Seam seam) {}
+
+        @Override
+        public void caughtUp(Cursor cursor) {}
+
+        @Override
+        public void sealed(Position through) {}
+
+        @Override
+        public void fellBehind(Cursor cursor) {}
+
+        @Override
+        public void gap(Gap gap, Position earliest) {}
+
+        @Override
+        public void closed(Problem problem, Cursor cursor) {}
     }
 }

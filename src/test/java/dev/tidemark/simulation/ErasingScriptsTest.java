@@ -51,14 +51,14 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /** No read after an erasure has its payloads, a sweep removes their bytes, and no other event changes. */
 class ErasingScriptsTest {
-    private static final StreamName S = new StreamName("s");
+    static final StreamName S = new StreamName("s");
     private static final long HOUR_MS = 3_600_000;
 
-    private static void play(Plan.Kind kind, String settings, ShardScene.Script script) throws Exception {
+    static void play(Plan.Kind kind, String settings, ShardScene.Script script) throws Exception {
         ShardScene.play(kind, "erase_within=2m " + settings, script);
     }
 
-    private static List<String> marked(String names) {
+    static List<String> marked(String names) {
         return Stream.of(names.split(" "))
                 .filter(name -> !name.isEmpty())
                 .map(name -> name.equals("_") ? BLANK : "<<" + name + ">>")
@@ -66,24 +66,24 @@ class ErasingScriptsTest {
     }
 
     /** The names are their own idempotency key. */
-    private static List<Position> append(ShardScene s, String names) {
+    static List<Position> append(ShardScene s, String names) {
         s.create("s", Map.of());
         return s.appendAll("s", marked(names), new ProducerHeaders(null, null, null, names.replace(' ', '-')));
     }
 
-    private static void erase(ShardScene s, Position id) {
+    static void erase(ShardScene s, Position id) {
         s.call(backend -> backend.erasures().event(S, text(id)));
     }
 
-    private static void eraseBefore(ShardScene s, Position id) {
+    static void eraseBefore(ShardScene s, Position id) {
         s.call(backend -> backend.erasures().before(S, text(id)));
     }
 
-    private static Seam seam(ShardScene s) {
+    static Seam seam(ShardScene s) {
         return s.call(backend -> backend.reads().seam(S));
     }
 
-    private static void assertReads(ShardScene s, String names) {
+    static void assertReads(ShardScene s, String names) {
         TailAnswer tail = s.call(backend -> backend.reads().tail(S, 99, View.LIVE, 1 << 20));
         assertEquals(marked(names), ScriptedClient.texts(tail.events()));
         assertTrue(tail.complete());
@@ -101,7 +101,7 @@ class ErasingScriptsTest {
                         : step.end() ? Future.succeededFuture(List.of()) : findings(check));
     }
 
-    private static void assertSwept(ShardScene s, String left) throws IOException {
+    static void assertSwept(ShardScene s, String left) throws IOException {
         for (int seconds = 0; seam(s).erased().isSweeping(); seconds++) {
             assertTrue(seconds < 120, s.figures().sweeper().warning());
             s.run(1_000);
@@ -111,7 +111,7 @@ class ErasingScriptsTest {
         assertReads(s, left);
     }
 
-    private static void nextFile(ShardScene s) throws IOException {
+    static void nextFile(ShardScene s) throws IOException {
         s.fold("s");
         s.world.time.stepClock(2 * HOUR_MS);
         s.run(100_000);

@@ -15,7 +15,9 @@ import java.nio.file.Path;
 import java.util.Arrays;
 import java.util.BitSet;
 import java.util.Map;
+import java.util.Set;
 import java.util.TreeMap;
+import java.util.TreeSet;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
@@ -25,7 +27,18 @@ final class Remains {
     /** Each text with a place that has it. */
     final Map<String, String> found = new TreeMap<>();
 
+    private final Map<String, Set<String>> places = new TreeMap<>();
+
     static Map<String, String> in(World world, Site site) throws IOException {
+        return search(world, site).found;
+    }
+
+    /** All places that have a text: files, names of objects, and {@code Redis}. */
+    static Set<String> placesOf(String text, World world, Site site) throws IOException {
+        return search(world, site).places.getOrDefault(text, Set.of());
+    }
+
+    private static Remains search(World world, Site site) throws IOException {
         Remains all = new Remains();
         for (Owner process : site.processes) {
             try (Stream<Path> files = Files.walk(process.configuration.get(ConfigurationKey.DATA))) {
@@ -48,7 +61,7 @@ final class Remains {
                 .keySet()
                 .forEach(key -> redis.entries(key)
                         .forEach(entry -> entry.events().forEach(event -> all.search(event.payload(), "Redis")))));
-        return all.found;
+        return all;
     }
 
     void searchSegment(byte[] segment, String place) throws IOException {
@@ -78,7 +91,11 @@ final class Remains {
             MARK.matcher(text)
                     .results()
                     .filter(mark -> !inBlocks.get(mark.start()))
-                    .forEach(mark -> found.put(mark.group(), place));
+                    .forEach(mark -> {
+                        found.put(mark.group(), place);
+                        places.computeIfAbsent(mark.group(), none -> new TreeSet<>())
+                                .add(place);
+                    });
         }
     }
 }

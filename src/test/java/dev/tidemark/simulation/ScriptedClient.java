@@ -28,6 +28,7 @@ import io.vertx.core.buffer.Buffer;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -52,6 +53,8 @@ class ScriptedClient {
     final Site site;
     /** Chooses the stripe of appends. */
     String connection = "script";
+    /** The time that appends claim for their events, in Unix milliseconds; 0 for none. */
+    long eventTimeMs;
 
     ScriptedClient(World world, Site site) {
         this.world = world;
@@ -154,7 +157,7 @@ class ScriptedClient {
                 new StreamName(stream),
                 type,
                 null,
-                null,
+                eventTimeMs == 0 ? null : Instant.ofEpochMilli(eventTimeMs).toString(),
                 Buffer.buffer(body),
                 new BodyMemory(1 << 30, world.time).share(() -> {}),
                 true,

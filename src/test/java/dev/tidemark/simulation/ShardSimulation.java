@@ -67,9 +67,13 @@ final class ShardSimulation {
                 .toList();
         erasers = Stream.of(
                         plan.shards() >= 3 && world.planDice.oneIn(2)
-                                ? StreamKind.SPREAD
+                                ? world.planDice.oneOf(List.of(StreamKind.SPREAD, StreamKind.SPREAD_WINDOWED))
                                 : world.planDice.oneOf(List.of(
-                                        StreamKind.PLAIN, StreamKind.LARGE, StreamKind.STRIPED, StreamKind.WINDOWED)))
+                                        StreamKind.PLAIN,
+                                        StreamKind.LARGE,
+                                        StreamKind.STRIPED,
+                                        StreamKind.WINDOWED,
+                                        StreamKind.WINDOWED)))
                 .filter(kind -> plan.settings().containsKey("erase_within")
                         && (plan.loss() == Plan.Loss.NOTHING || world.planDice.oneIn(3)))
                 .map(kind -> new ErasingClient(world, site, model, kind))

@@ -42,6 +42,8 @@ class ShardSimulationTest {
                 "shared requests",
                 "stale sequences",
                 "renewals",
+                "erasures before a cursor",
+                "reads beside an erasure",
                 "filtered reads",
                 "followed events",
                 "drained groups",

@@ -30,6 +30,9 @@ public final class DataDirectory implements AutoCloseable {
     /** The folder that {@link #fillArchive} writes to, and that an interrupted call leaves behind. */
     public static final String UNFINISHED_ARCHIVE = "archive.part";
 
+    /** Beginning of the names of files on their way to the tier. A number and {@code .part} follow. */
+    public static final String UPLOAD = "upload-";
+
     private static final Logger LOG = LoggerFactory.getLogger(DataDirectory.class);
     private static final String LOCK = "lock";
     private static final String ID = "id";
@@ -100,6 +103,7 @@ public final class DataDirectory implements AutoCloseable {
             writePid(lockFile);
             PrivateFiles.tighten(path, List.of(LOCK, ID, RESERVATION, ARCHIVE, REDIS));
             tryArchive(path);
+            removeUnfinished(path);
             data = new DataDirectory(path, lockFile, id(path));
             return data;
         } catch (IOException e) {
@@ -118,6 +122,16 @@ public final class DataDirectory implements AutoCloseable {
         Path probe = archive.resolve(PROBE);
         Files.write(probe, new byte[0]);
         Files.delete(probe);
+    }
+
+    /** Removes the copies of events that a killed process was writing. No sweep would find them. */
+    private static void removeUnfinished(Path path) throws IOException {
+        Disk.deleteTree(path.resolve(UNFINISHED_ARCHIVE));
+        for (Path file : Disk.entries(path)) {
+            if (String.valueOf(file.getFileName()).matches(UPLOAD + "\\d+\\.part")) {
+                Files.deleteIfExists(file);
+            }
+        }
     }
 
     private static Refused unusable(Path directory, IOException e) {

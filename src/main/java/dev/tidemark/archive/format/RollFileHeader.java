@@ -45,6 +45,9 @@ public final class RollFileHeader {
     public static final long PLACES_MAX = (long) PAGES_MAX * PLACES;
 
     private static final int PAGES_AT = 0xf0;
+    /** No excerpt begins below this position: the first level of the index and its first page come before. */
+    private static final int EXCERPTS_FROM = PAGES_AT + 8 * PAGES_MAX + 8 * PLACES;
+
     private static final int PAGE_NAME_BYTES = 4 + 7 + 1;
 
     private static final ByteBuffer NO_PLACES = ByteBuffer.allocate(0);
@@ -108,6 +111,21 @@ public final class RollFileHeader {
     public static Verdict check(Path file) throws IOException {
         try (FileChannel channel = FileChannel.open(file, StandardOpenOption.READ)) {
             return new RollFileHeader(channel).verdict();
+        }
+    }
+
+    /** False if a file has only zeros where excerpts can be, as after a kill while the file was made. Its start may be damaged. */
+    public static boolean isFollowedByData(Path file) throws IOException {
+        ByteBuffer zeros = ByteBuffer.allocate(LENGTH_MAX);
+        try (FileChannel channel = FileChannel.open(file, StandardOpenOption.READ)) {
+            RollFileHeader header = new RollFileHeader(channel);
+            for (long at = EXCERPTS_FROM; at < header.size; at += LENGTH_MAX) {
+                ByteBuffer bytes = header.read(at, LENGTH_MAX);
+                if (!bytes.equals(zeros.slice(0, bytes.limit()))) {
+                    return true;
+                }
+            }
+            return false;
         }
     }
 

@@ -102,6 +102,8 @@ public final class ArchiveFolder {
      * never finished or have a wrong start, and foreign files with a roll file's suffix.
      */
     public void tidy(int blockBytes) throws IOException {
+        // A killed trial leaves a second name of a file, under which erased and pruned events would stay.
+        Disk.deleteTree(path.resolve(TRIAL));
         for (String name : names()) {
             if (!name.endsWith(RollFiles.SUFFIX)) {
                 continue;

@@ -5,6 +5,7 @@ import dev.tidemark.archive.ArchiveException;
 import dev.tidemark.archive.data.Disk;
 import dev.tidemark.archive.format.Blanking;
 import dev.tidemark.archive.format.Excerpt;
+import dev.tidemark.archive.format.RollFileHeader;
 import dev.tidemark.archive.format.RollFiles;
 import dev.tidemark.archive.queue.ArchiveFolder;
 import dev.tidemark.archive.queue.ExcerptReader;
@@ -21,7 +22,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Replaces each roll file that has an erased payload by a copy with blanks. The copy is made aside while folds and reads go on, and is read
- * back and compared before the original goes. A damaged file stays as it is. Blocks; one thread at a time.
+ * back and compared before the original goes. A damaged file stays as it is, and so does one whose copy has no room. Neither holds up the others. Blocks; one thread at a time.
  */
 public final class FolderSweep {
     private static final String DIRECTORY = "sweep.tmp";
@@ -42,6 +43,7 @@ public final class FolderSweep {
     private final Erasure erasure;
     private final Blanking blanking;
     private final List<String> damaged = new ArrayList<>();
+    private String lackOfRoom = "";
 
     // The file in hand.
     private int cycle = RollFiles.NONE;
@@ -80,16 +82,19 @@ public final class FolderSweep {
             }
             search(lease, file);
         } catch (ArchiveException e) {
-            passIfDamaged(e);
+            passFile(e);
         }
         return Next.STEP;
     }
 
-    private void passIfDamaged(ArchiveException e) throws IOException {
-        if (e.kind() != ArchiveException.Kind.DAMAGED || !files.has(cycle)) {
+    private void passFile(ArchiveException e) throws IOException {
+        if (e.kind() == ArchiveException.Kind.DISK_FULL && files.has(cycle)) {
+            lackOfRoom = String.valueOf(e.getMessage());
+        } else if (e.kind() == ArchiveException.Kind.DAMAGED && files.has(cycle)) {
+            damaged.add(files.name(cycle));
+        } else {
             throw e;
         }
-        damaged.add(files.name(cycle));
         goTo(cycle + 1);
     }
 
@@ -219,12 +224,17 @@ public final class FolderSweep {
         archives.disk().force(aside.file(cycle));
     }
 
-    /** The names of the files that may still have erased payloads. */
-    public List<String> damaged() throws IOException {
-        owner.alone(() -> folder.names().stream()
-                .filter(name -> name.contains(ArchiveFolder.DAMAGED))
-                .forEach(damaged::add));
-        return damaged;
+    /** Names the files that may still have erased payloads; empty if there are none. */
+    public String trouble() throws IOException {
+        owner.alone(() -> {
+            for (String name : folder.names()) {
+                if (name.contains(ArchiveFolder.DAMAGED)
+                        && RollFileHeader.isFollowedByData(folder.path().resolve(name))) {
+                    damaged.add(name);
+                }
+            }
+        });
+        return damaged.isEmpty() ? lackOfRoom : "damaged files aren't rewritten: " + String.join(", ", damaged);
     }
 
     /** Removes an unfinished copy, also that of a killed process. */

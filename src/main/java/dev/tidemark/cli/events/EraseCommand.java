@@ -10,6 +10,7 @@ import dev.tidemark.client.EventReader;
 import dev.tidemark.client.ReadRange;
 import dev.tidemark.client.TidemarkClient;
 import dev.tidemark.client.wire.JsonFields;
+import dev.tidemark.event.id.Cursor;
 import dev.tidemark.event.id.Problem;
 import java.io.IOException;
 import java.io.InputStream;
@@ -52,7 +53,8 @@ public final class EraseCommand extends StreamCommand {
             throw CommandFailure.usage("give exactly one of --before, --to and --id, with a value");
         }
         String name = Arguments.stream(stream);
-        String bound = bounds.get(0);
+        // A server of 0.4.0 would take the floors for the bound.
+        String bound = before == null ? bounds.get(0) : Cursor.withoutFloors(before);
         Instant time = to == null ? null : Instant.ofEpochMilli(TimeArgument.parseStartMs("--to", to));
         ReadRange range = time == null
                 ? ReadRange.all().parameter("before", bound)

@@ -1,5 +1,6 @@
 package dev.tidemark.livelog.redis;
 
+import dev.tidemark.event.Erasure;
 import dev.tidemark.event.id.Position;
 import dev.tidemark.event.id.StreamId;
 import dev.tidemark.event.id.StripeId;
@@ -374,6 +375,11 @@ public final class RedisLiveLog implements LiveLog {
                     .arg(keys.restored(stripe)));
         }
         return sendAll(requests);
+    }
+
+    @Override
+    public Future<Void> blank(StripeId stripe, Erasure erasure, int entriesMax) {
+        return EntryBlanking.run(this, keys.live(stripe), stripe, erasure, entriesMax);
     }
 
     private List<Request> unregister(StreamId stream) {

@@ -8,6 +8,7 @@ import dev.tidemark.read.Subscriber;
 import dev.tidemark.read.merge.MergeRead;
 import dev.tidemark.read.merge.SeamRead;
 import dev.tidemark.read.merge.StreamSource;
+import dev.tidemark.read.merge.VisibleEvents;
 import java.util.List;
 
 /**
@@ -42,8 +43,9 @@ final class Delivery {
 
     /** Gives the events and gaps that {@code merge} found, in order. Gaps may lie before, between and after the events. */
     void give(List<Slice> events, List<Gap> gaps, MergeRead merge) {
-        List<Slice> rest = events;
-        for (Gap gap : gaps) {
+        VisibleEvents visible = VisibleEvents.of(source, events, gaps, false);
+        List<Slice> rest = visible.events();
+        for (Gap gap : visible.gaps()) {
             give(Slice.through(rest, gap.from()));
             rest = Slice.after(rest, gap.from());
             if (!owner.isClosed()) {
@@ -61,7 +63,7 @@ final class Delivery {
     private void give(List<Slice> events) {
         if (!events.isEmpty() && !owner.isClosed()) {
             through = events.get(events.size() - 1).last();
-            subscriber.events(source.stream().erasure().forReader(events));
+            subscriber.events(events);
         }
     }
 

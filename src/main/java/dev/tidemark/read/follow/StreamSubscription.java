@@ -17,6 +17,7 @@ import dev.tidemark.read.merge.MergeRead;
 import dev.tidemark.read.merge.ReaderPlace;
 import dev.tidemark.read.merge.SeamRead;
 import dev.tidemark.read.merge.StreamSource;
+import dev.tidemark.read.merge.VisibleEvents;
 import dev.tidemark.runtime.ClientMemory;
 import dev.tidemark.runtime.EventLoop;
 import dev.tidemark.runtime.MemoryUse;
@@ -368,7 +369,7 @@ public final class StreamSubscription implements Subscription {
             return;
         }
         arrivals.given(events);
-        subscriber.events(events);
+        subscriber.events(VisibleEvents.ofArrivals(source, events));
     }
 
     private void fallBehind(StreamSnapshot snapshot, boolean writable) {

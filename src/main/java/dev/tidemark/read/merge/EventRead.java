@@ -27,8 +27,10 @@ public final class EventRead {
         }
         return source.open()
                 .compose(opened -> find(source, id, opened))
-                .compose(event ->
-                        ReservedType.isErased(event.type()) ? erased(source, id) : Future.succeededFuture(event));
+                .compose(event -> ReservedType.isErased(event.type())
+                                || source.stream().erasure().covers(id)
+                        ? erased(source, id)
+                        : Future.succeededFuture(event));
     }
 
     private static Future<Event> erased(StreamSource source, Position id) {

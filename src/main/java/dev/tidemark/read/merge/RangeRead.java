@@ -239,23 +239,18 @@ public final class RangeRead implements Reads.Scan {
     }
 
     private ReadPage page(MergePage page) {
-        limit -= page.count();
+        VisibleEvents visible = VisibleEvents.of(source, page.events(), page.gaps(), descending);
+        limit -= Slice.count(visible.events());
         source.noteRange(page.events(), keptDepth);
         boolean bounded = empty || page.end() == MergePage.End.REACHED;
         boolean end = bounded || limit == 0 || page.end() == MergePage.End.AWAY;
         boolean complete =
                 page.complete() && (!bounded || empty || source.stream().isOurs());
-        List<Gap> gaps = page.gaps().isEmpty()
-                ? page.gaps()
-                : page.gaps().stream().filter(this::hasRoom).toList();
+        List<Gap> gaps = visible.gaps().isEmpty()
+                ? visible.gaps()
+                : visible.gaps().stream().filter(this::hasRoom).toList();
         return new ReadPage(
-                source.stream().erasure().forReader(page.events()),
-                gaps,
-                read.cursor(cursorMax),
-                end,
-                bounded,
-                complete,
-                source.takeSkipped());
+                visible.events(), gaps, read.cursor(cursorMax), end, bounded, complete, source.takeSkipped());
     }
 
     /** False for the rest of a gap that a reader has passed: a cursor can't name the positions before the first id, or behind a millisecond's last. */

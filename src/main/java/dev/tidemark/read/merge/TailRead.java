@@ -1,6 +1,5 @@
 package dev.tidemark.read.merge;
 
-import dev.tidemark.event.Erasure;
 import dev.tidemark.event.chunk.Chunk;
 import dev.tidemark.event.chunk.Pinned;
 import dev.tidemark.event.chunk.Slice;
@@ -196,8 +195,8 @@ public final class TailRead {
     }
 
     static TailAnswer fitted(StreamSource source, List<Slice> found, boolean complete, Cursor cursor, long bytesMax) {
-        Erasure erasure = source.stream().erasure();
-        List<Slice> events = erasure.isEmpty() ? found : erasure.forReader(Slice.after(found, erasure.through()));
+        // A tail begins after the events that have expired, and so needs no gap for them.
+        List<Slice> events = VisibleEvents.of(source, found, List.of(), false).events();
         List<Slice> fitting = fitting(events, bytesMax);
         if (spannedBytes(fitting) > TailAnswer.SMALL_BYTES_MAX) {
             source.need(Pinned.bytes(fitting));

@@ -12,6 +12,7 @@ import dev.tidemark.livelog.process.Scrubbing;
 import dev.tidemark.runtime.CallerContext;
 import dev.tidemark.runtime.Turns;
 import dev.tidemark.stream.LiveStream;
+import dev.tidemark.stream.SafeMark;
 import dev.tidemark.tier.sync.TierSync;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
@@ -32,6 +33,8 @@ final class SweptPlaces implements Places {
     private final @Nullable Scrubbing scrubbing;
     /** One folder at a time, because each copy needs room. */
     private final Turns<Boolean> folders;
+    /** One stream's segments at a time, so that uploads have their turns in between. */
+    private final Turns<Boolean> segments;
 
     SweptPlaces(Storage storage, Storage.Ground ground, StreamStore store, @Nullable Scrubbing scrubbing) {
         this.storage = storage;
@@ -40,6 +43,7 @@ final class SweptPlaces implements Places {
         this.store = store;
         queue = ground.found().young().queue();
         folders = new Turns<>(CallerContext.of(ground.vertx()));
+        segments = new Turns<>(CallerContext.of(ground.vertx()));
     }
 
     private Future<?> inTier(Function<TierSync, Future<?>> call) {
@@ -54,27 +58,48 @@ final class SweptPlaces implements Places {
     }
 
     @Override
-    public boolean isUnswept(LiveStream stream) {
-        return storage.tier().filter(tier -> tier.isUnswept(stream)).isPresent();
+    public Future<?> uploadRecord(LiveStream stream) {
+        return inTier(tier -> tier.uploadRecord(stream));
+    }
+
+    /** An upload comes first only if trims wait for the tier, and if the tier responds. */
+    @Override
+    public Future<?> trim(LiveStream stream) {
+        boolean uploads = storage.tier()
+                .filter(tier -> tier.trimmable() != SafeMark.NOT_NEEDED
+                        && tier.figures().isReached())
+                .isPresent();
+        return uploads
+                ? store(stream)
+                        .transform(stored -> stored.succeeded()
+                                ? Future.succeededFuture()
+                                : storage.folds().foldAll(stream))
+                : storage.folds().foldAll(stream);
     }
 
     @Override
-    public Future<?> settle(LiveStream stream) {
-        return until(
-                "its old entries haven't left the shared queue",
-                () -> Future.succeededFuture(!queue.upkeep().isLeaving(stream.id())));
-    }
-
-    @Override
-    public Future<?> sweepShared() {
+    public Future<?> rewriteRedisFile() {
         BooleanSupplier scrubbed = scrubbing == null ? () -> true : scrubbing.erased();
-        return sweepQueue()
-                .compose(swept -> until(
-                        "Redis hasn't written its file anew", () -> Future.succeededFuture(scrubbed.getAsBoolean())));
+        return until("Redis hasn't written its file anew", () -> Future.succeededFuture(scrubbed.getAsBoolean()));
     }
 
-    private Future<?> sweepQueue() {
+    @Override
+    public boolean knowsSegments() {
+        return storage.tier().map(TierSync::isListed).orElse(true);
+    }
 
+    @Override
+    public boolean hasUnsweptSegment(StreamId stream, Erasure erasure) {
+        return storage.tier().filter(tier -> tier.isUnswept(stream, erasure)).isPresent();
+    }
+
+    @Override
+    public boolean isLeavingQueue(StreamId stream) {
+        return queue.upkeep().isLeaving(stream);
+    }
+
+    @Override
+    public Future<?> sweepQueue() {
         return !queue.exists()
                 ? Future.succeededFuture()
                 : ground.work()
@@ -105,23 +130,28 @@ final class SweptPlaces implements Places {
     }
 
     @Override
-    public Future<?> sweep(LiveStream stream, Erasure erasure) {
+    public Future<?> sweepFolder(LiveStream stream, Erasure erasure) {
+        return afterPruning(stream, erasure, () -> folders.run(true, () -> rewriteFiles(stream.id(), erasure)));
+    }
+
+    @Override
+    public Future<?> sweepSegments(LiveStream stream, Erasure erasure) {
+        return inTier(tier ->
+                afterPruning(stream, erasure, () -> segments.run(true, () -> tier.sweep(stream, erasure))));
+    }
+
+    /** Whole files go first, so that neither they nor their segments are rewritten. */
+    private Future<?> afterPruning(LiveStream stream, Erasure erasure, Supplier<Future<?>> sweep) {
         if (!store.hasFolder(stream.id())) {
             return Future.succeededFuture();
         }
         Future<?> pruned = erasure.through().equals(Position.ZERO)
                 ? Future.succeededFuture()
                 : storage.folds().prune(stream, erasure.through().next(), Long.MAX_VALUE);
-        return pruned.transform(tried -> folders.run(
-                true,
-                () -> sweepFolder(stream.id(), erasure)
-                        .transform(local -> inTier(tier -> tier.sweep(stream, erasure))
-                                .compose(far -> local.failed()
-                                        ? Future.failedFuture(local.cause())
-                                        : Future.succeededFuture()))));
+        return pruned.transform(tried -> sweep.get());
     }
 
-    private Future<Void> sweepFolder(StreamId stream, Erasure erasure) {
+    private Future<Void> rewriteFiles(StreamId stream, Erasure erasure) {
         FolderSweep sweep = ((StreamArchive) store.folder(stream)).sweep(erasure);
         Promise<Void> done = Promise.promise();
         goOn(stream, sweep, FolderSweep.Next.STEP, done);
@@ -130,10 +160,8 @@ final class SweptPlaces implements Places {
                     sweep.close();
                     return sweep;
                 }))
-                .compose(closed -> onWorker(sweep::damaged))
-                .compose(damaged -> damaged.isEmpty()
-                        ? Future.succeededFuture()
-                        : Future.failedFuture("damaged files aren't rewritten: " + String.join(", ", damaged)));
+                .compose(closed -> onWorker(sweep::trouble))
+                .compose(trouble -> trouble.isEmpty() ? Future.succeededFuture() : Future.failedFuture(trouble));
     }
 
     private void goOn(StreamId stream, FolderSweep sweep, FolderSweep.Next next, Promise<Void> done) {

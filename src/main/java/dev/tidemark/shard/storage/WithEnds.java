@@ -44,7 +44,7 @@ public final class WithEnds extends WithTier {
         super(ground);
         records = new RedisRecords(
                 ground,
-                super.records(),
+                store,
                 this::streams,
                 this::removeFromTier,
                 stream -> Future.succeededFuture(tier.isPurging(stream)));

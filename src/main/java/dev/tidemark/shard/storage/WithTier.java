@@ -5,6 +5,7 @@ import dev.tidemark.archive.ArchiveCount;
 import dev.tidemark.archive.ArchiveReader;
 import dev.tidemark.archive.store.Pruning;
 import dev.tidemark.catalog.Catalog;
+import dev.tidemark.catalog.RecordStore;
 import dev.tidemark.event.id.Position;
 import dev.tidemark.event.id.StreamId;
 import dev.tidemark.keeper.KeeperStream;
@@ -135,6 +136,11 @@ public class WithTier extends OnDisk {
     final void mayTrim(LiveStream stream) {
         fold.copySeam(stream);
         retention().copied(stream);
+    }
+
+    @Override
+    public RecordStore records() {
+        return new BuriedInTier(store, tier);
     }
 
     @Override

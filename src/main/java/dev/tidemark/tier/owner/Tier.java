@@ -69,7 +69,7 @@ public final class Tier {
         cache = new SegmentCache(
                 store, Math.min(CACHE_BYTES_MAX, Runtime.getRuntime().maxMemory() / CACHE_HEAP_SHARE / servers));
         figures = new TierFigures(clock, pace.maxLagMs());
-        objects = new TierObjects(store, index, owner, data, clock, figures);
+        objects = new TierObjects(store, index, owner, data, sources::format, clock, figures);
         sweep = new TierSweep(objects, index);
         upload = new TierUpload(objects, sources, moved, clock, pace, figures);
     }

@@ -39,6 +39,7 @@ import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
+import java.util.function.IntSupplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -64,6 +65,7 @@ class TierObjects {
     /** There if the data directory lacks events that only the tier has. */
     private final Path needed;
 
+    private final IntSupplier youngFormat;
     private final Clock clock;
 
     final OwnerLook look;
@@ -92,6 +94,8 @@ class TierObjects {
     static final class Unconfirmed {
         private final StreamObjects objects;
         private final Foot foot;
+        /** True if the segments that it replaces have only expired events, which nobody reads, and which may be erased. */
+        private boolean replacesExpired;
 
         Unconfirmed(StreamObjects objects, Foot foot) {
             this.objects = objects;
@@ -99,8 +103,19 @@ class TierObjects {
         }
     }
 
-    /** @param data the data directory */
-    TierObjects(ObjectStore store, TierIndex index, TierOwner owner, Path data, Clock clock, TierFigures figures) {
+    /**
+     * @param data the data directory
+     * @param youngFormat see {@link TierUpload.Sources#format}
+     */
+    TierObjects(
+            ObjectStore store,
+            TierIndex index,
+            TierOwner owner,
+            Path data,
+            IntSupplier youngFormat,
+            Clock clock,
+            TierFigures figures) {
+        this.youngFormat = youngFormat;
         this.store = store;
         this.index = index;
         this.owner = owner;
@@ -271,7 +286,11 @@ class TierObjects {
         if (!segments.isEmpty() && hasExpiredBeyond(archive, segments.through())) {
             // Retention went on while the tier was away. The copy can have no hole, so one segment replaces all.
             index.put(objects, new Copied(segments, null));
-            return storeFrom(objects, settings, archive, begin, SegmentChain.EMPTY, Position.ZERO);
+            Unconfirmed only = storeFrom(objects, settings, archive, begin, SegmentChain.EMPTY, Position.ZERO);
+            if (only != null) {
+                only.replacesExpired = true;
+            }
+            return only;
         }
         if (!segments.isEmpty()
                 && (stream.generation().isAdopted()
@@ -389,11 +408,9 @@ class TierObjects {
                     new StreamObjects.Range(after, packer.through(), writer.epoch()).blanked(erasure);
             ObjectStore.Stored stored = new ObjectStore.Stored(objects.segment(range), Files.size(file));
             // The shared queue may have begun a newer format since its record was stored.
-            writer.admit(Math.max(
-                    packer.format(),
-                    range.stamp() > 0 || StreamObjects.isOfQueue(objects.folder())
-                            ? FormatMark.neededFor(recordOf(archive))
-                            : 1));
+            boolean isQueue = StreamObjects.isOfQueue(objects.folder());
+            int ofRecord = range.stamp() > 0 || isQueue ? FormatMark.neededFor(recordOf(archive)) : 1;
+            writer.admit(Math.max(Math.max(packer.format(), ofRecord), isQueue ? youngFormat.getAsInt() : 1));
             figures.sends(stored.bytes());
             try {
                 writer.put(stored.name(), file);
@@ -412,11 +429,15 @@ class TierObjects {
     void confirm(List<Unconfirmed> stored) throws IOException {
         if (!stored.isEmpty()) {
             look.now();
-            stored.forEach(segment -> publish(segment.objects, segment.foot));
+            for (Unconfirmed segment : stored) {
+                publish(segment);
+            }
         }
     }
 
-    private void publish(StreamObjects objects, Foot foot) {
+    private void publish(Unconfirmed segment) throws IOException {
+        StreamObjects objects = segment.objects;
+        Foot foot = segment.foot;
         Copied before = index.of(objects);
         SegmentChain segments = before.segments().with(foot.part());
         index.put(objects, new Copied(segments, before.start()));
@@ -425,6 +446,9 @@ class TierObjects {
         List<Part> old = before.segments().parts();
         for (Part replaced : old.subList(segments.parts().size() - 1, old.size())) {
             deletions.afterReaders(replaced.object().name());
+        }
+        if (segment.replacesExpired) {
+            deleteReplaced(objects, before.through());
         }
     }
 
@@ -520,6 +544,7 @@ class TierObjects {
 
     /** Segments that were replaced a short while ago have deleted streams too. */
     private void deleteReplaced(StreamObjects objects, Position through) throws IOException {
+        store.removeUnfinished(objects.folder());
         for (ObjectStore.Stored object : store.list(objects.folder())) {
             StreamObjects.Range range = StreamObjects.Range.of(object.name());
             if (range != null && !range.through().isAfter(through)) {

@@ -111,6 +111,8 @@ public final class TierSweep {
         if (!index.isLoaded()) {
             throw new IOException("the tier wasn't reached yet");
         }
+        // An earlier owner may have died within an upload after our start.
+        objects.store().removeUnfinished(StreamObjects.of(stream).folder());
         return objects.store().list(StreamObjects.of(stream).folder()).stream()
                 .flatMap(object -> Stream.ofNullable(StreamObjects.Range.of(object.name()))
                         .map(range -> new SegmentChain.Part(object, range)))

@@ -151,6 +151,11 @@ public final class TierUpload {
         /** Makes sure that the shared queue tells of a deletion. Otherwise its copy would bring the stream back. */
         default void buryInQueue(StreamId stream) throws IOException {}
 
+        /** The newest format that the streams in the shared queue may have. The queue's own record doesn't show that. */
+        default int format() {
+            return 1;
+        }
+
         /** The shared queue, if there is one. */
         default Optional<Source> queue() {
             return all().stream()
@@ -228,6 +233,7 @@ public final class TierUpload {
             failures.clear();
             load();
             List<StreamUpload> behind = new ArrayList<>(look(urgent));
+            storeRecords(behind);
             behind.removeIf(stream -> stream.behindSinceNs == 0);
             if (!behind.isEmpty()) {
                 objects.look.now();
@@ -448,7 +454,10 @@ public final class TierUpload {
     }
 
     private void compareRecords() throws IOException {
-        List<StreamUpload> some = uncompared.stream().limit(BEAT_RECORDS).toList();
+        storeRecords(uncompared.stream().limit(BEAT_RECORDS).toList());
+    }
+
+    private void storeRecords(List<StreamUpload> some) throws IOException {
         var unused = each(some.stream().filter(stream -> stream.uncompared).toList(), StreamUpload::storeRecord);
         some.stream().filter(stream -> !stream.uncompared).forEach(uncompared::remove);
     }

@@ -1,17 +1,15 @@
 package dev.tidemark.tier.owner;
 
-import dev.tidemark.archive.data.Disk;
+import dev.tidemark.archive.data.DataDirectory;
 import dev.tidemark.tier.FormatMark;
 import dev.tidemark.tier.ObjectStore;
+import dev.tidemark.tier.StreamObjects;
 import java.io.IOException;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.concurrent.atomic.AtomicLong;
 
 /** Stores the objects of the tier's owner, by way of files in the data directory. Calls block; any thread, after {@link #begin}. */
 final class TierWriter {
-    private static final String SCRATCH = "upload-";
-
     private final ObjectStore store;
     private final OwnerLook look;
     private final Path data;
@@ -26,17 +24,13 @@ final class TierWriter {
         this.data = data;
     }
 
-    /** Notes the owner's epoch, and removes the files that a killed process has left. */
+    /** Notes the owner's epoch, and removes the writes that a killed process has left unfinished in the store. */
     void begin(long ownersEpoch) throws IOException {
         epoch = ownersEpoch;
         synchronized (this) {
             admitted = 1;
         }
-        for (Path file : Disk.entries(data)) {
-            if (String.valueOf(file.getFileName()).matches(SCRATCH + "\\d+\\.part")) {
-                Files.deleteIfExists(file);
-            }
-        }
+        store.removeUnfinished(StreamObjects.ROOT);
     }
 
     long epoch() {
@@ -45,7 +39,7 @@ final class TierWriter {
 
     /** A name for a file, which the caller must remove. */
     Path scratch() {
-        return data.resolve(SCRATCH + files.incrementAndGet() + ".part");
+        return data.resolve(DataDirectory.UPLOAD + files.incrementAndGet() + ".part");
     }
 
     /** Marks the store for an object in that format, unless it has the mark. */

@@ -39,6 +39,7 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.Queue;
 import java.util.Set;
+import java.util.concurrent.Callable;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.TimeUnit;
@@ -58,8 +59,8 @@ public final class TierSync {
 
     private static final long AWAITED_RETRY_MS = 500;
 
-    /** Longest wait of a shard's deletion for its tombstone in the tier. */
-    private static final long BURY_MS = 3_000;
+    /** Longest wait of a deletion for its tombstone in the tier, and of an erasure for its record. */
+    private static final long RECORD_MS = 3_000;
 
     /** Time for which retention waits for a tier that is away and not required. */
     private static final long AWAY_NS = TimeUnit.HOURS.toNanos(1);
@@ -286,6 +287,11 @@ public final class TierSync {
         }
 
         @Override
+        public int format() {
+            return data.format();
+        }
+
+        @Override
         public Optional<TierUpload.Source> queue() {
             return shard.sharedQueue();
         }
@@ -364,12 +370,17 @@ public final class TierSync {
         return upload().compose(done -> figures().isReached() ? purge() : Future.<Void>succeededFuture());
     }
 
-    /** True if a segment that counts may have an erased payload. */
-    public boolean isUnswept(LiveStream stream) {
-        return !tier.sweep.unswept(stream.id(), stream.erasure()).isEmpty();
+    /** True once the tier is listed. */
+    public boolean isListed() {
+        return tier.upload.hasClaimed();
     }
 
-    /** Prunes or replaces the segments with erased payloads. Uploads have their turn in between, and a damaged segment holds up no other. */
+    /** True if a segment that counts may have an erased payload. */
+    public boolean isUnswept(StreamId stream, Erasure erasure) {
+        return !tier.sweep.unswept(stream, erasure).isEmpty();
+    }
+
+    /** Prunes or replaces the segments with erased payloads. Uploads have their turn in between, and a segment that fails holds up no other. */
     public Future<?> sweep(LiveStream stream, Erasure erasure) {
         return uploads.call(() -> {
                     tier.upload.now(shard.sources(stream));
@@ -378,21 +389,44 @@ public final class TierSync {
                 .compose(parts -> {
                     Future<?> all = Future.succeededFuture();
                     for (SegmentChain.Part part : parts) {
-                        all = all.compose(before -> uploads.call(() -> {
-                            try {
-                                tier.sweep.replace(stream.id(), part, erasure);
-                            } catch (SegmentCodec.Damaged e) {
-                                LOG.error("{} can't be swept: {}", part.object().name(), e.getMessage());
-                            }
-                            return this;
-                        }));
+                        all = then(all, () -> replace(stream.id(), part, erasure));
                     }
-                    return all;
-                })
-                .compose(replaced -> uploads.call(() -> {
-                    tier.sweep.deleteReplaced(stream.id(), erasure);
-                    return this;
-                }));
+                    return then(all, () -> {
+                        tier.sweep.deleteReplaced(stream.id(), erasure);
+                        return this;
+                    });
+                });
+    }
+
+    /** Runs a step also after a failure, unless the whole tier is unreachable. Fails with the first failure. */
+    private Future<?> then(Future<?> before, Callable<?> step) {
+        return before.transform(ended -> ended.failed() && !figures().isReached()
+                ? before.mapEmpty()
+                : Future.join(before, uploads.call(step)).mapEmpty());
+    }
+
+    private TierSync replace(StreamId stream, SegmentChain.Part part, Erasure erasure) throws IOException {
+        try {
+            tier.sweep.replace(stream, part, erasure);
+        } catch (SegmentCodec.Damaged e) {
+            LOG.error("{} can't be swept: {}", part.object().name(), e.getMessage());
+        }
+        return this;
+    }
+
+    /** Uploads a stream's record for a client who waits. Completes in any case after some seconds, and a later beat tries again. */
+    public Future<Void> uploadRecord(LiveStream stream) {
+        if (!figures().isReached()) {
+            return Future.succeededFuture();
+        }
+        return briefly(uploads.call(() -> {
+            tier.upload.now(shard.sources(stream));
+            return this;
+        }));
+    }
+
+    private static Future<Void> briefly(Future<?> upload) {
+        return upload.timeout(RECORD_MS, TimeUnit.MILLISECONDS).<Void>mapEmpty().otherwiseEmpty();
     }
 
     /** True if the tier has nothing of the shared queue's removed files. */
@@ -443,8 +477,8 @@ public final class TierSync {
     }
 
     /**
-     * Stores the tombstone of a shard's deleted stream in the tier, so that the deletion outlasts a Redis that comes back older. Completes in
-     * any case after some seconds: Redis has the tombstone, and a later beat tries again.
+     * Stores the tombstone of a deleted stream in the tier, so that the deletion outlasts a lost disk, or a Redis that comes back older.
+     * Completes in any case after some seconds, and a later beat tries again.
      */
     public Future<Void> bury(StreamId stream) {
         unburied.add(stream);
@@ -454,7 +488,7 @@ public final class TierSync {
                     Stream.generate(unburied::poll).takeWhile(Objects::nonNull).toList());
             return this;
         });
-        return buried.timeout(BURY_MS, TimeUnit.MILLISECONDS).<Void>mapEmpty().otherwiseEmpty();
+        return briefly(buried);
     }
 
     /** Removes deleted streams from Redis and from the tier. The tombstone goes last, so the next server can finish this. */

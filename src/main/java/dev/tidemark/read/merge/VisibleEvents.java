@@ -1,0 +1,52 @@
+package dev.tidemark.read.merge;
+
+import dev.tidemark.event.Erasure;
+import dev.tidemark.event.chunk.Slice;
+import dev.tidemark.event.id.EventId;
+import dev.tidemark.event.id.Gap;
+import java.util.Comparator;
+import java.util.List;
+import java.util.stream.Stream;
+
+/**
+ * Events as a reader may get them: the last step of every range, tail and subscription. The step applies one version of the stream's
+ * erasures, both its horizon and its single events. A new horizon removes the single events below it from the record, so a page that was
+ * read under the old horizon would otherwise show their payloads.
+ */
+public record VisibleEvents(List<Slice> events, List<Gap> gaps) {
+    private static final Comparator<Gap> RISING = Comparator.comparing(Gap::from);
+
+    /**
+     * Puts a gap in the place of the events up to the horizon, and blanks in the place of single ones. Keeps the lists if nothing is erased.
+     *
+     * @param events in rising order, unless they are provisional
+     * @param gaps in reading order
+     */
+    public static VisibleEvents of(StreamSource source, List<Slice> events, List<Gap> gaps, boolean descending) {
+        Erasure erasure = source.stream().erasure();
+        if (erasure.isEmpty() || events.isEmpty()) {
+            return new VisibleEvents(events, gaps);
+        }
+        if (events.get(0).chunk().provisional(events.get(0).from())) {
+            return new VisibleEvents(erasure.forReader(events), gaps);
+        }
+        List<Slice> kept = Slice.after(events, erasure.through());
+        List<Slice> shown = erasure.singles().isEmpty() ? kept : erasure.forReader(kept);
+        if (events.get(0).first().isAfter(erasure.through())) {
+            return new VisibleEvents(shown, gaps);
+        }
+        List<Slice> old = Slice.through(events, erasure.through());
+        Gap expired = new Gap(
+                EventId.lastBelow(old.get(0).first()), old.get(old.size() - 1).last(), Gap.Reason.EXPIRED);
+        return new VisibleEvents(
+                shown,
+                Stream.concat(gaps.stream(), Stream.of(expired))
+                        .sorted(descending ? RISING.reversed() : RISING)
+                        .toList());
+    }
+
+    /** Events in the order of arrival. No gap can stand for some of these, so all erased ones become blanks. */
+    public static List<Slice> ofArrivals(StreamSource source, List<Slice> events) {
+        return source.stream().erasure().forReader(events);
+    }
+}
