@@ -182,4 +182,47 @@ class ErasingIT {
             }
         }
     }
+
+    @Test
+    void theCommandErasesAndCountsNothingAfterACursor() {
+        ErasingAt stream = new ErasingAt(api, "cursor");
+        api.put("cursor", "{\"acceptance_window\":\"4s\"}");
+        long nowMs = System.currentTimeMillis();
+        String cursor = stream.appendAt(nowMs - 3_000, List.of("0"));
+        stream.appendAt(nowMs - 1_000, List.of("1", "2", "3", "4", "5"));
+        stream.awaitFinal(6);
+        String after = Api.stream("cursor") + "/events?after=" + cursor;
+        List<String> unread = api.payloads(after);
+        assertTrue(unread.containsAll(List.of("1", "2", "3", "4", "5")), unread::toString);
+
+        String said = Command.against(server.url(), "erase", "cursor", "--before", cursor, "--yes")
+                .succeeded()
+                .text();
+        stream.erase("?before=" + cursor);
+        assertEquals(unread, api.payloads(after));
+        assertEquals("cursor: " + (6 - stream.ids().size()) + " events erased\n", said);
+    }
+
+    @Test
+    void redisDropsTheLastEventsOfAQuietStreamWithAWindow() throws IOException {
+        ErasingAt stream = new ErasingAt(api, "closed");
+        api.put("closed", "{\"acceptance_window\":\"3s\"}");
+        List<String> expected = new ArrayList<>(ErasingAt.texts("packed-", 12));
+        expected.set(5, "\"hidden-in-a-pack\"");
+        stream.appendAt(System.currentTimeMillis() - 1_000, expected);
+        stream.appendAt(System.currentTimeMillis() - 900, List.of("\"hidden-alone\""));
+        stream.awaitFinal(13);
+        List<String> ids = stream.ids();
+        stream.erase("/" + ids.get(5));
+        stream.erase("/" + ids.get(12));
+        stream.awaitSweep();
+        ErasingAt.awaitGone(server.data(), "hidden-");
+
+        stream.append(List.of("13"));
+        stream.awaitFinal(14);
+        expected.set(5, ErasingAt.BLANK);
+        expected.addAll(List.of(ErasingAt.BLANK, "13"));
+        assertEquals(expected, stream.payloads());
+        Command.against(server.url(), "verify").succeeded();
+    }
 }

@@ -26,6 +26,7 @@ public final class PayloadSearch {
     private static final int SEGMENT_HEAD_BYTES = 20;
     private static final int BLOCK_HEAD_BYTES = 16;
     private static final int CODEC_AT = 8;
+    private static final byte[] ZEROS = new byte[1 << 16];
 
     private PayloadSearch() {}
 
@@ -38,12 +39,23 @@ public final class PayloadSearch {
         List<Path> found = new ArrayList<>();
         try (Stream<Path> all = Files.walk(folder)) {
             for (Path file : all.filter(Files::isRegularFile).toList()) {
-                if (has(Files.readAllBytes(file), wanted)) {
+                if (has(withoutPadding(file), wanted)) {
                     found.add(folder.relativize(file));
                 }
             }
         }
         return found;
+    }
+
+    /** A roll file ends with megabytes of zeros. This leaves most of them out. */
+    private static byte[] withoutPadding(Path file) throws IOException {
+        byte[] bytes = Files.readAllBytes(file);
+        int end = bytes.length;
+        while (end >= 2 * ZEROS.length && Arrays.equals(bytes, end - 2 * ZEROS.length, end - ZEROS.length, ZEROS, 0, ZEROS.length)
+                && Arrays.equals(bytes, end - ZEROS.length, end, ZEROS, 0, ZEROS.length)) {
+            end -= ZEROS.length;
+        }
+        return Arrays.copyOf(bytes, end);
     }
 
     private static String text(byte[] bytes) {

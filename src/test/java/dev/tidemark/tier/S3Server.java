@@ -26,7 +26,10 @@ public final class S3Server implements AutoCloseable {
     private final Process process;
     private final int port;
 
-    private S3Server(Process process, int port) {
+    private final Path objects;
+
+    private S3Server(Process process, int port, Path objects) {
+        this.objects = objects;
         this.process = process;
         this.port = port;
     }
@@ -61,7 +64,7 @@ public final class S3Server implements AutoCloseable {
                 .redirectErrorStream(true)
                 .redirectOutput(dir.resolve("log").toFile())
                 .start();
-        S3Server server = new S3Server(process, port);
+        S3Server server = new S3Server(process, port, dir.resolve("objects"));
         Waiting.await("S3Proxy, whose log is in " + dir).until(server::answers);
         return server;
     }
@@ -108,6 +111,11 @@ public final class S3Server implements AutoCloseable {
         } catch (IOException notYet) {
             return false;
         }
+    }
+
+    /** The directory with a file for each object. */
+    public Path objects() {
+        return objects;
     }
 
     /** Address of the store below a prefix. */

@@ -10,7 +10,7 @@ import java.util.List;
 import java.util.concurrent.TimeUnit;
 
 /** A small disk of its own, in memory, on a folder of a test; it can become read-only. Needs the right to mount. */
-final class MountedDisk implements AutoCloseable {
+public final class MountedDisk implements AutoCloseable {
     private final Path path;
 
     private MountedDisk(Path path) {
@@ -18,7 +18,7 @@ final class MountedDisk implements AutoCloseable {
     }
 
     /** Mounts it; where that isn't possible, the test that wants it is skipped and says so. */
-    static MountedDisk on(Path path, int megabytes) {
+    public static MountedDisk on(Path path, int megabytes) {
         try {
             Files.createDirectories(path);
         } catch (IOException e) {
@@ -41,12 +41,12 @@ final class MountedDisk implements AutoCloseable {
         }
     }
 
-    long freeBytes() {
+    public long freeBytes() {
         return path.toFile().getUsableSpace();
     }
 
     /** Takes space away until only so much is left. */
-    Path fill(long leaveBytes) throws IOException {
+    public Path fill(long leaveBytes) throws IOException {
         Path ballast = path.resolve("ballast");
         byte[] zeros = new byte[1 << 20];
         try (var out = Files.newOutputStream(ballast)) {
