@@ -138,6 +138,20 @@ public final class StreamStore implements RecordStore, KeyNote.Store {
 
     @Override
     public Future<Void> replace(StreamRecord record) {
+        // Each change of a young stream repeats its record in the shared queue, so a stream with a large record leaves.
+        // If that fails, as on a full disk, the queue takes the record.
+        return record.staysDirect() && queue.catalog().has(record.id())
+                ? leaveQueue(record.id()).transform(tried -> write(record))
+                : write(record);
+    }
+
+    private Future<Void> leaveQueue(StreamId stream) {
+        return fold.of(stream)
+                .exclusively(stream, Executors.callable(() -> queue.moves().leave(stream)))
+                .mapEmpty();
+    }
+
+    private Future<Void> write(StreamRecord record) {
         StreamId id = record.id();
         // A folder's stream may have a row, or get one meanwhile.
         Supplier<Future<Void>> row = () -> queue.exists()
@@ -157,9 +171,7 @@ public final class StreamStore implements RecordStore, KeyNote.Store {
     @Override
     public Future<Void> rename(StreamRecord from, CatalogEntry history, CatalogEntry next) {
         StreamId id = from.id();
-        return fold.of(id)
-                .exclusively(id, Executors.callable(() -> queue.moves().leave(id)))
-                .<Void>mapEmpty()
+        return leaveQueue(id)
                 .recover(failure -> ArchiveStreamStore.notWritten(id, failure))
                 .compose(moved -> written(id, queue.changes().remove(id)))
                 .compose(left -> folders.rename(from, history, next));

@@ -50,7 +50,8 @@ record ErasingAt(Api api, String stream) {
 
     void awaitFinal(int events) {
         Waiting.await()
-                .until(() -> api.events(Api.stream(stream) + "/events?view=sealed").size() == events);
+                .until(() ->
+                        api.events(Api.stream(stream) + "/events?view=sealed").size() == events);
     }
 
     /** @param what {@code /ID} or a query */

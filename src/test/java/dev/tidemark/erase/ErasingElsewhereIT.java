@@ -87,9 +87,12 @@ class ErasingElsewhereIT {
                 Waiting.await().ignoreExceptions().untilAsserted(() -> assertEquals(LEFT, stream.payloads()));
             }
             awaitGone(cluster.tier(), "secret-");
-            cluster.nodes().stream().filter(node -> !node.equals(dead)).forEach(node -> awaitGone(node.data(), "secret-"));
+            cluster.nodes().stream()
+                    .filter(node -> !node.equals(dead))
+                    .forEach(node -> awaitGone(node.data(), "secret-"));
             String entries = cluster.singleRedis().ask("KEYS", "*:live").stream()
-                    .map(key -> cluster.singleRedis().ask("XRANGE", key, "-", "+").toString())
+                    .map(key ->
+                            cluster.singleRedis().ask("XRANGE", key, "-", "+").toString())
                     .toList()
                     .toString();
             assertTrue(entries.contains("kept-2") && !entries.contains("secret-"), entries);
@@ -143,7 +146,8 @@ class ErasingElsewhereIT {
                 eraseSecrets(stream);
                 awaitGone(dir.resolve("tier"), "secret-");
                 awaitGone(data.resolve("redis"), "secret-");
-                Waiting.await().until(() -> server.api().get("/health/ready").text().contains("no room for a copy"));
+                Waiting.await()
+                        .until(() -> server.api().get("/health/ready").text().contains("no room for a copy"));
                 assertTrue(stream.isErasing());
                 assertEquals(LEFT, stream.payloads());
 
@@ -163,7 +167,8 @@ class ErasingElsewhereIT {
         Map<String, String> settings = withTier("64KiB");
         List<String> expected = new ArrayList<>(Collections.nCopies(blanks, BLANK));
         expected.addAll(texts("kept-", 2));
-        try (ServerProcess server = ServerProcess.start(dir.resolve("data"), settings)) {
+        // Without the tier and with the default erase_within, so that one sweep gets all blanks.
+        try (ServerProcess server = ServerProcess.start(dir.resolve("data"), Map.of(YOUNG_BYTES, "64KiB"))) {
             Api api = server.api();
             ErasingAt stream = new ErasingAt(api, "s");
             stream.append(texts("secret-", blanks));
@@ -171,7 +176,8 @@ class ErasingElsewhereIT {
             List<String> ids = stream.ids();
             for (int from = 0; from < blanks; from += 50) {
                 ids.subList(from, from + 50).stream()
-                        .map(id -> api.later(api.request(Api.stream("s") + "/events/" + id).DELETE()))
+                        .map(id -> api.later(
+                                api.request(Api.stream("s") + "/events/" + id).DELETE()))
                         .toList()
                         .stream()
                         .map(CompletableFuture::join)
@@ -199,7 +205,8 @@ class ErasingElsewhereIT {
     @ParameterizedTest
     @ValueSource(strings = {"none", "64KiB"})
     void aThousandStreamsForgetByAge(String youngBytes) throws IOException {
-        List<String> names = IntStream.range(0, 1_000).mapToObj(n -> "devices/" + n).toList();
+        List<String> names =
+                IntStream.range(0, 1_000).mapToObj(n -> "devices/" + n).toList();
         Map<String, String> settings = withTier(youngBytes);
         settings.put("TIDEMARK_STREAMS_RULES", "prefix=devices/;event_max_age=1h");
         settings.put("TIDEMARK_TEST_CLOCK_OFFSET", "-2h");

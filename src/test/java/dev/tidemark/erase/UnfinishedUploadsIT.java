@@ -37,9 +37,12 @@ class UnfinishedUploadsIT {
     void thePayloadsOfAnUnfinishedSegmentGo(String youngBytes, String way, boolean isLate) throws IOException {
         Path tier = Files.createDirectories(dir.resolve("tier"));
         Map<String, String> settings = Map.of(
-                "TIDEMARK_TIER_URL", tier.toUri().toString(),
-                "TIDEMARK_ERASE_WITHIN", "4s",
-                "TIDEMARK_ARCHIVE_YOUNG_BYTES", youngBytes);
+                "TIDEMARK_TIER_URL",
+                tier.toUri().toString(),
+                "TIDEMARK_ERASE_WITHIN",
+                "4s",
+                "TIDEMARK_ARCHIVE_YOUNG_BYTES",
+                youngBytes);
         try (ServerProcess server = ServerProcess.start(dir.resolve("data"), settings)) {
             new ErasingAt(server.api(), "s").append(List.of('"' + SECRET + '"', "2"));
             server.terminate();

@@ -8,6 +8,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.tidemark.event.id.Problem;
 import dev.tidemark.support.Waiting;
+import dev.tidemark.support.build.Nightly;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
 import java.io.EOFException;
@@ -27,6 +28,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 /** Compressed answers of reads, from the server itself and through a node that forwards. */
 @ParameterizedClass
 @ValueSource(booleans = {false, true})
+@Nightly
 class CompressionIT {
     private static final String GZIP = "Accept-Encoding: gzip, deflate, br";
     private static final String NDJSON = "Accept: application/x-ndjson";

@@ -8,6 +8,7 @@ import dev.tidemark.http.RawClient;
 import dev.tidemark.support.ServerProcess;
 import dev.tidemark.support.Speed;
 import dev.tidemark.support.Waiting;
+import dev.tidemark.support.build.Nightly;
 import dev.tidemark.support.client.Api;
 import dev.tidemark.support.client.Crowd;
 import io.vertx.core.json.JsonObject;
@@ -31,6 +32,7 @@ import org.junit.jupiter.api.io.TempDir;
  * and a heap of 256 MB; the build takes fewer and less, whose payloads are still more than the heap.
  */
 @Tag("R48")
+@Nightly
 class LargeReadIT {
     private static final int EVENTS = Integer.getInteger("tidemark.read.events", 60_000);
     private static final boolean FULL = EVENTS >= 1_000_000;

@@ -8,6 +8,7 @@ import dev.tidemark.server.config.Configuration;
 import dev.tidemark.server.config.ConfigurationLoader;
 import dev.tidemark.support.Seed;
 import dev.tidemark.support.Waiting;
+import dev.tidemark.support.build.Nightly;
 import dev.tidemark.support.client.Api;
 import dev.tidemark.support.client.Follower;
 import io.vertx.core.Vertx;
@@ -30,6 +31,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** The server owns the order: a whole one inside this process, so that its wall clock can step. */
+@Nightly
 class OrderIT {
     private static final int WRITERS = 50;
     private static final int APPENDS = 200;

@@ -20,6 +20,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import dev.tidemark.archive.Archive;
 import dev.tidemark.event.id.Position;
 import dev.tidemark.event.id.StreamId;
+import dev.tidemark.ingest.ProducerHeaders;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -33,6 +34,7 @@ import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** A place that can't be swept holds up no other, and no place escapes the sweep. */
@@ -271,6 +273,25 @@ class SweptPlacesTest {
                     .anyMatch(place -> place.startsWith(folder.toString())));
             assertFalse(Remains.placesOf("<<a>>", s.world, s.site).stream()
                     .anyMatch(place -> place.startsWith(folder.toString())));
+        });
+    }
+
+    /** Each erasure would write the whole record into the shared queue again. */
+    @ParameterizedTest
+    @EnumSource(Plan.Kind.class)
+    void aQuietStreamWithManyBlanksLeavesTheSharedQueue(Plan.Kind kind) throws Exception {
+        play(kind, "archive.young_bytes=64KiB memory.idle_after=1s", s -> {
+            List<String> names = new ArrayList<>(
+                    IntStream.range(0, 72).mapToObj(i -> "e" + i).toList());
+            List<Position> ids = s.appendAll("s", marked(String.join(" ", names)), ProducerHeaders.NONE);
+            for (int i = 0; i < 70; i++) {
+                assertEquals(i <= 64, s.kept("s").isYoung());
+                erase(s, ids.get(i));
+                names.set(i, "_");
+                s.run(i == 63 ? 20_000 : 0);
+            }
+            s.killAndStart();
+            assertSwept(s, String.join(" ", names));
         });
     }
 }

@@ -51,7 +51,8 @@ public final class PayloadSearch {
     private static byte[] withoutPadding(Path file) throws IOException {
         byte[] bytes = Files.readAllBytes(file);
         int end = bytes.length;
-        while (end >= 2 * ZEROS.length && Arrays.equals(bytes, end - 2 * ZEROS.length, end - ZEROS.length, ZEROS, 0, ZEROS.length)
+        while (end >= 2 * ZEROS.length
+                && Arrays.equals(bytes, end - 2 * ZEROS.length, end - ZEROS.length, ZEROS, 0, ZEROS.length)
                 && Arrays.equals(bytes, end - ZEROS.length, end, ZEROS, 0, ZEROS.length)) {
             end -= ZEROS.length;
         }

@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.tidemark.support.ServerProcess;
 import dev.tidemark.support.Waiting;
+import dev.tidemark.support.build.Nightly;
 import dev.tidemark.support.client.Api;
 import io.vertx.core.json.JsonObject;
 import java.nio.file.Files;
@@ -27,6 +28,7 @@ import org.junit.jupiter.api.io.TempDir;
  * More unfolded events than memory holds, because the archive can't be written. {@code -Dtidemark.backlog=full} is the size that the
  * design names: 2 GB under a heap of 512 MB; the build takes 320 MB under 192 MB.
  */
+@Nightly
 class BacklogIT {
     private static final boolean FULL = "full".equals(System.getProperty("tidemark.backlog"));
     private static final String HEAP = FULL ? "-Xmx512m" : "-Xmx192m";

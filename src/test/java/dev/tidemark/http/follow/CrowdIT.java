@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.tidemark.support.ServerProcess;
 import dev.tidemark.support.Waiting;
+import dev.tidemark.support.build.Nightly;
 import dev.tidemark.support.client.Api;
 import dev.tidemark.support.client.Crowd;
 import java.nio.file.Path;
@@ -20,6 +21,7 @@ import org.junit.jupiter.api.io.TempDir;
  * -Dtidemark.subscribers=1000 -Dtidemark.seconds=60}; only then the time of delivery is more than printed.
  */
 @Tag("R12")
+@Nightly
 class CrowdIT {
     private static final int SUBSCRIBERS = Integer.getInteger("tidemark.subscribers", 200);
     private static final int SECONDS = Integer.getInteger("tidemark.seconds", 6);

@@ -7,6 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import dev.tidemark.support.ServerProcess;
 import dev.tidemark.support.Speed;
 import dev.tidemark.support.Waiting;
+import dev.tidemark.support.build.Nightly;
 import dev.tidemark.support.client.Api;
 import dev.tidemark.support.client.Crowd;
 import dev.tidemark.support.client.PlainRedis;
@@ -25,6 +26,7 @@ import org.junit.jupiter.api.io.TempDir;
  * the size that is asked for; the build idles shortly, beyond the time after which a stream lets go of its memory.
  */
 @Tag("R41")
+@Nightly
 class QuietStreamsIT {
     private static final int STREAMS = 300;
     private static final int IDLE_SECONDS = Integer.getInteger("tidemark.idle.seconds", 4);
