@@ -28,6 +28,7 @@ public final class Hiding implements EraseCalls {
 
     private final ErasePorts ports;
     private final Sweeper sweeper;
+    private final SharedWrites writes;
     private final Function<byte[], String> proofOf;
 
     /** @param proofOf gives the source's cursor in the payload of a collection's copy */
@@ -35,6 +36,7 @@ public final class Hiding implements EraseCalls {
         this.proofOf = proofOf;
         this.ports = ports;
         this.sweeper = sweeper;
+        writes = new SharedWrites(ports.streams());
     }
 
     private static Problem conflict(String why) {
@@ -142,7 +144,23 @@ public final class Hiding implements EraseCalls {
 
     @Override
     public Future<Void> eraseEvent(StreamId id, Position event) {
-        return addSingle(id, event).compose(added -> uploadRecord(id));
+        return addSingle(id, event)
+                .recover(failure -> failure instanceof Problem gone && gone.kind() == Problem.Kind.EXPIRED
+                        ? unlessBlank(id, event, gone)
+                        : Future.failedFuture(failure))
+                .compose(added -> uploadRecord(id));
+    }
+
+    /** The record doesn't list an imported blank. Erasing one succeeds all the same, as a repeated erasure does. */
+    private Future<Void> unlessBlank(StreamId id, Position event, Problem gone) {
+        return ports.reads()
+                .scan(id.name(), new PositionRange(event.previous(), event, 1, false))
+                .compose(scan -> scan.next(1, 1))
+                .compose(page -> page.events().stream()
+                                .anyMatch(slice ->
+                                        ReservedType.isErased(slice.chunk().type(slice.from())))
+                        ? Future.succeededFuture()
+                        : Future.failedFuture(gone));
     }
 
     private Future<Void> addSingle(StreamId id, Position event) {
@@ -169,6 +187,9 @@ public final class Hiding implements EraseCalls {
     }
 
     private Erasure withSingle(KeeperStream stream, Erasure erasure, Position event, byte[] payload) {
+        if (erasure.covers(event)) {
+            return erasure;
+        }
         Erasure blanked = erasure.with(event, ports.clock().wallMs());
         Erasure next = stream.settings().isCollection() ? blanked.withProof(event, proofOf.apply(payload)) : blanked;
         if (next.entries() > SINGLES_MAX
@@ -210,7 +231,7 @@ public final class Hiding implements EraseCalls {
         if (!trouble.isEmpty()) {
             throw Problem.clock(Problem.Stored.NO, trouble);
         }
-        return ports.streams().revise(stream, change).andThen(ended -> {
+        return writes.revise(stream, change).andThen(ended -> {
             stream.countErasure();
             sweeper.note(stream.record());
         });

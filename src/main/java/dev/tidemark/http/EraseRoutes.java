@@ -36,7 +36,8 @@ final class EraseRoutes {
             respond(exchange, name, "the events before " + Instant.ofEpochMilli(toMs), erasures.before(name, toMs));
         } else {
             throw Problem.badParameter(
-                    "before", "erasing needs exactly one bound: 'before' with an event id, or 'to' with a time");
+                    "before",
+                    "erasing needs exactly one bound: 'before' with an event id or a cursor, or 'to' with a time");
         }
     }
 

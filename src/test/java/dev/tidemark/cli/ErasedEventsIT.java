@@ -78,18 +78,18 @@ class ErasedEventsIT {
         assertEquals(
                 api.get(Api.stream("old") + "/events/" + second).status(),
                 api.get(Api.stream("new") + "/events/" + second).status());
+        run("erase", "new", "--id", second, "--yes");
     }
 
     @Test
     void anImportedNoticePassesFiltersAndStopsAGroup() throws IOException {
-        assertEquals(
-                201,
-                api.append("lookalike", NOTICE_TYPE, NOTICE.getBytes(UTF_8)).status());
-        assertEquals(List.of(), matches("lookalike", "@.n == 1"));
+        String line = "{\"id\":\"EVT0TFZRAEOZcW\",\"content_type\":\"" + NOTICE_TYPE + "\",\"data\":" + NOTICE + "}\n";
+        run(
+                "import",
+                "noticed",
+                Files.writeString(dir.resolve("of-a-collection"), line).toString());
 
-        // A notice of a collection is exported as the same line.
-        run("import", "noticed", export("lookalike"));
-
+        assertEquals(line, run("export", "noticed").text());
         assertEquals(1, matches("noticed", "@.n == 1").size());
         GroupAt group = new GroupAt(api, "noticed", "g");
         assertEquals(201, group.put("{\"on_gap\":\"stop\"}").status());
@@ -105,7 +105,7 @@ class ErasedEventsIT {
                     201,
                     api.append("plain", BLANK_TYPE, payload.getBytes(UTF_8)).status());
         }
-        for (String payload : List.of("[]", "{\"gap\":1}", "{\"gap\":{\"reason\":1}}", "{\"gap\":{}}")) {
+        for (String payload : List.of("[]", "{\"gap\":1}", "{\"gap\":{\"reason\":1}}", "{\"gap\":{}}", NOTICE)) {
             assertEquals(
                     201,
                     api.append("plain", NOTICE_TYPE, payload.getBytes(UTF_8)).status());
@@ -117,7 +117,7 @@ class ErasedEventsIT {
         run("import", "plain-copy", export("plain"));
 
         for (String stream : List.of("plain", "plain-copy")) {
-            assertEquals(7, marks(stream).size());
+            assertEquals(8, marks(stream).size());
             assertFalse(marks(stream).contains(true));
             assertEquals(List.of(), matches(stream, "@.n == 1"));
         }

@@ -167,15 +167,14 @@ class ErasingElsewhereIT {
         Map<String, String> settings = withTier("64KiB");
         List<String> expected = new ArrayList<>(Collections.nCopies(blanks, BLANK));
         expected.addAll(texts("kept-", 2));
-        // Without the tier and with the default erase_within, so that one sweep gets all blanks.
-        try (ServerProcess server = ServerProcess.start(dir.resolve("data"), Map.of(YOUNG_BYTES, "64KiB"))) {
+        try (ServerProcess server = ServerProcess.start(dir.resolve("data"), settings)) {
             Api api = server.api();
             ErasingAt stream = new ErasingAt(api, "s");
             stream.append(texts("secret-", blanks));
             stream.append(texts("kept-", 2));
             List<String> ids = stream.ids();
-            for (int from = 0; from < blanks; from += 50) {
-                ids.subList(from, from + 50).stream()
+            for (int from = 0; from < blanks; from += 100) {
+                ids.subList(from, from + 100).stream()
                         .map(id -> api.later(
                                 api.request(Api.stream("s") + "/events/" + id).DELETE()))
                         .toList()

@@ -17,6 +17,8 @@ import dev.tidemark.event.id.Cursor;
 import dev.tidemark.event.id.Position;
 import dev.tidemark.event.id.Problem;
 import dev.tidemark.ingest.ProducerHeaders;
+import dev.tidemark.livelog.FakeLiveLog;
+import dev.tidemark.livelog.LiveLogException;
 import dev.tidemark.read.ReadRequest;
 import dev.tidemark.read.Reads;
 import dev.tidemark.read.View;
@@ -28,6 +30,7 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Erasures beside readers that have cursors, or that are under way. */
 class ErasedReadsTest {
@@ -134,6 +137,37 @@ class ErasedReadsTest {
             Problem gone = assertThrows(Problem.class, () -> after(s, new Cursor(seam(s).generation(), first)));
             assertEquals(Problem.Kind.EXPIRED, gone.kind());
             assertEquals("events behind the position were removed by retention; none is left", gone.getMessage());
+        });
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void erasuresThatComeTogetherShareWritesAndEachGetsItsOwnResult(boolean firstFails) throws Exception {
+        // Only a cluster stores its records in Redis, where a write can be refused.
+        play(firstFails ? Plan.Kind.CLUSTER : SERVER, FOLDERS, s -> {
+            s.create("s", Map.of());
+            var unused = s.flood("s", 40);
+            List<Position> ids = List.copyOf(s.read("s").byId().keySet());
+            erase(s, ids.get(0));
+            long revision = s.kept("s").record().revision();
+            if (firstFails) {
+                s.world.redis.refuse(LiveLogException.Kind.NOT_SENT, FakeLiveLog.Command.OTHER);
+            }
+            List<Future<?>> calls = new ArrayList<>();
+            for (Position id : ids.subList(1, ids.size())) {
+                calls.add(s.site.owner.send(backend -> backend.erasures().event(S, ErasingClient.text(id))));
+            }
+            s.runUntil("a call ends", () -> calls.stream().anyMatch(Future::isComplete));
+            s.world.redis.accept();
+            s.runUntil("all calls end", () -> calls.stream().allMatch(Future::isComplete));
+            assertTrue(firstFails || s.kept("s").record().revision() - revision < calls.size() / 2);
+            s.killAndStart();
+            List<String> events = s.read("s").events();
+            for (int i = 0; i < calls.size(); i++) {
+                assertTrue(calls.get(i).failed() || events.get(i + 1).equals(ErasingClient.BLANK), events::toString);
+            }
+            assertEquals(firstFails, calls.stream().anyMatch(Future::failed));
+            assertTrue(calls.stream().anyMatch(Future::succeeded));
         });
     }
 }

@@ -4,6 +4,7 @@ import dev.tidemark.cli.history.ExportNotes;
 import dev.tidemark.cli.terminal.Arguments;
 import dev.tidemark.cli.terminal.CommandFailure;
 import dev.tidemark.cli.terminal.Terminal;
+import dev.tidemark.cli.terminal.TimeArgument;
 import dev.tidemark.client.TidemarkClient;
 import dev.tidemark.client.wire.JsonFields;
 import dev.tidemark.client.wire.JsonText;
@@ -23,6 +24,7 @@ import java.util.Deque;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
+import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 
@@ -94,7 +96,7 @@ public final class ExportCommand extends StreamCommand {
             while (!gaps.isEmpty() && isBefore(gaps.peek(), event)) {
                 printGap(gaps.remove());
             }
-            terminal.print(envelope(event));
+            terminal.print(envelope(event, () -> isNotice(client, name, event)));
             printed++;
         }
         if (!events.isEmpty()) {
@@ -139,8 +141,29 @@ public final class ExportCommand extends StreamCommand {
         }
     }
 
-    /** The envelope of an event, with the line's end. */
-    static byte[] envelope(byte[] event) {
+    /** Tells a notice from a user's event of the same form: only a notice passes a filter that nothing matches. */
+    private boolean isNotice(TidemarkClient client, String name, byte[] event) {
+        JsonFields fields = JsonFields.of(event);
+        long atMs = fields.number("at", 0);
+        Map<String, String> query = new TreeMap<>(Map.of(
+                "from",
+                TimeArgument.parameter(atMs),
+                "to",
+                TimeArgument.parameter(atMs + 1),
+                "filter",
+                "@.gap && !@.gap",
+                "limit",
+                PAGE_EVENTS));
+        return get(client, query, name, "events").objects("events").stream()
+                .anyMatch(notice -> notice.text("id", "").equals(fields.text("id")));
+    }
+
+    /**
+     * The envelope of an event, with the line's end.
+     *
+     * @param isNotice asked only for an event that has the form of a notice
+     */
+    private static byte[] envelope(byte[] event, BooleanSupplier isNotice) {
         JsonFields fields = JsonFields.of(event);
         List<String> members = new ArrayList<>();
         boolean isFinish = fields.isTrue("finish");
@@ -163,14 +186,16 @@ public final class ExportCommand extends StreamCommand {
             return line(members);
         }
         byte[] exact = payload(event);
-        boolean looksErased = !fields.isTrue("erased")
-                && ReservedType.isErased(ImportedType.of(fields.text("content_type", ""), data));
-        if (exact.length == data.length && !ByteScan.hasLineBreak(exact, 0, exact.length) && !looksErased) {
+        String imported = ImportedType.of(fields.text("content_type", ""), data);
+        boolean isLookalike = ReservedType.isErased(imported)
+                ? !fields.isTrue("erased")
+                : ReservedType.isNotice(imported) && !isNotice.getAsBoolean();
+        if (exact.length == data.length && !ByteScan.hasLineBreak(exact, 0, exact.length) && !isLookalike) {
             members.add("\"data\":" + new String(data, StandardCharsets.UTF_8));
             return line(members);
         }
-        // White space around the value, or between its lines, would get lost. And an import would take such data for a
-        // blank.
+        // White space around the value, or between its lines, would get lost.
+        // And an import would take a lookalike for a blank or a notice.
         if (!fields.has("content_type")) {
             members.add("\"content_type\":\"application/json\"");
         }

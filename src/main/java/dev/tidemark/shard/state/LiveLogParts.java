@@ -125,9 +125,10 @@ public record LiveLogParts(
     }
 
     private static RedisFacts withWarningOfAge(RedisFacts facts) {
-        String warning =
-                "there was no redis-server on the PATH, so Redis " + facts.version() + " of the jar runs; it has known"
-                        + " holes (CVE-2025-49844, for instance): install redis-server and start again";
+        String warning = "there was no redis-server on the PATH, so Redis " + facts.version()
+                + " of the jar runs; it gets no more"
+                + " fixes, and has published holes (CVE-2025-49844, for instance) that clients can't reach:"
+                + " for production, install redis-server and start again";
         LOG.warn("{}", warning);
         return facts.with(warning);
     }
