@@ -8,7 +8,6 @@ import dev.tidemark.client.TidemarkClient;
 import dev.tidemark.support.RunningServer;
 import dev.tidemark.support.Waiting;
 import dev.tidemark.support.browser.BrowserPage;
-import dev.tidemark.support.build.Nightly;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
@@ -22,7 +21,6 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 
 /** Streams that end, in the console and on the example page, in a real browser. */
 @Timeout(Waiting.TEST_DEADLINE_S)
-@Nightly
 class FinishPagesIT {
     private static final String ANSWER = "document.querySelector('#answer').textContent";
 

@@ -17,7 +17,6 @@ import dev.tidemark.support.SelfSigned;
 import dev.tidemark.support.ServerProcess;
 import dev.tidemark.support.Waiting;
 import dev.tidemark.support.browser.BrowserPage;
-import dev.tidemark.support.build.Nightly;
 import dev.tidemark.support.build.TestJvms;
 import dev.tidemark.support.client.DurableAt;
 import dev.tidemark.support.cluster.LocalCluster;
@@ -41,7 +40,6 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** The blocks of {@code docs/proxies.md} in a real nginx, and a careless block, before two nodes with tokens. */
 @Timeout(Waiting.TEST_DEADLINE_S)
-@Nightly
 class ProxiesIT {
     private static final String PAGE = "http://page.example";
     private static final List<ServerProcess> NODES = new ArrayList<>();

@@ -21,7 +21,6 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** The commands of the README, the tutorial and the guides print what the pages show. {@link Walkthrough} has the rules for pages. */
 @Timeout(Waiting.TEST_DEADLINE_S)
-@Nightly
 class GuidesIT {
     /** Reloads the feed after its first message, and from then on logs the feed's text at each change. */
     private static final String RELOAD_ONCE = """
@@ -69,12 +68,14 @@ class GuidesIT {
     }
 
     @Test
+    @Nightly
     void backupAndRestore() throws IOException {
         reader.terminals().serve("tidemark serve");
         follow("docs/backup.md");
     }
 
     @Test
+    @Nightly
     void aStreamedAnswer() throws IOException {
         need(Program.CURL, Program.NODE);
         String guide = Page.of("docs/streamed-answer.md").text();
@@ -84,24 +85,28 @@ class GuidesIT {
     }
 
     @Test
+    @Nightly
     void theHistoryOfARedisStream() throws IOException {
         need(Program.REDIS_SERVER, Program.REDIS_CLI);
         follow("docs/redis-history.md");
     }
 
     @Test
+    @Nightly
     void goingToProduction() throws IOException {
         need(Program.CURL, Program.JQ);
         follow("docs/operations.md");
     }
 
     @Test
+    @Nightly
     void tokensThatABackendSigns() throws IOException {
         need(Program.OPENSSL, Program.NODE);
         follow("docs/security.md");
     }
 
     @Test
+    @Nightly
     void aLiveFeedResumesAfterAReloadAndTakesAToken() throws IOException {
         need(Program.CHROMIUM);
         String guide = Page.of("docs/live-feed.md").text();

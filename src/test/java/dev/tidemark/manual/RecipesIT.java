@@ -6,7 +6,6 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import dev.tidemark.support.Command;
 import dev.tidemark.support.RunningServer;
 import dev.tidemark.support.Waiting;
-import dev.tidemark.support.build.Nightly;
 import dev.tidemark.support.build.SkippedTests;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -22,7 +21,6 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** The blocks of {@code docs/recipes.md}, run as they stand there. */
 @Timeout(Waiting.TEST_DEADLINE_S)
-@Nightly
 class RecipesIT {
     private static final Page RECIPES = Page.of("docs/recipes.md");
 

@@ -6,7 +6,6 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import dev.tidemark.support.LineProgram;
 import dev.tidemark.support.RunningServer;
 import dev.tidemark.support.Waiting;
-import dev.tidemark.support.build.Nightly;
 import dev.tidemark.support.build.NpmModules;
 import dev.tidemark.support.build.Program;
 import dev.tidemark.support.client.Api;
@@ -23,7 +22,6 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 /** Clients that nobody here wrote, over a restart of the server: each gets each event once. */
 @Tag("clients")
 @Timeout(Waiting.TEST_DEADLINE_S)
-@Nightly
 class RealClientsIT {
     @RegisterExtension
     static final RunningServer SERVER = new RunningServer(Map.of());
