@@ -219,11 +219,11 @@ class ErasingElsewhereIT {
             // No request wakes the streams before their payloads are gone from the tier.
             awaitGone(dir.resolve("tier"), "secret-");
             appendToEach(server.api(), names, "\"kept\"");
-            for (String name : names) {
-                ErasingAt stream = new ErasingAt(server.api(), name);
-                stream.awaitSweep();
-                assertEquals(List.of("\"kept\""), stream.payloads(), name);
-            }
+            List<ErasingAt> streams = names.stream()
+                    .map(name -> new ErasingAt(server.api(), name))
+                    .toList();
+            Waiting.await().until(() -> streams.stream().noneMatch(ErasingAt::isErasing));
+            streams.forEach(stream -> assertEquals(List.of("\"kept\""), stream.payloads(), stream.stream()));
             awaitGone(dir.resolve("data"), "secret-");
             server.assertCleanLog();
         }

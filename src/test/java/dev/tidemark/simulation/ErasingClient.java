@@ -165,7 +165,8 @@ final class ErasingClient {
                         backend -> backend.erasures().before(NAME, bound))
                 .onSuccess(done -> {
                     world.note(cursor == null ? "erasures before an id" : "erasures before a cursor");
-                    erasedThrough = Position.max(erasedThrough, before.previous());
+                    // A window may still sort later appends before the bound. The erasure doesn't concern those.
+                    erasedThrough = passed == null ? erasedThrough : Position.max(erasedThrough, passed);
                 });
         readBeside(erasing, true, READS_MAX);
         readBeside(erasing, world.oneIn(2), READS_MAX);
