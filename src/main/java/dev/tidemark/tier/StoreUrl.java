@@ -129,7 +129,7 @@ public record StoreUrl(
         return Objects.toString(endpoint, "").replaceFirst("/$", "");
     }
 
-    /** Tells a bucket from all others. */
+    /** Identifies a bucket. */
     String serviceAndBucket() {
         return service() + " " + bucket;
     }

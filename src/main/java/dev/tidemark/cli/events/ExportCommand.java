@@ -141,7 +141,7 @@ public final class ExportCommand extends StreamCommand {
         }
     }
 
-    /** Tells a notice from a user's event of the same form: only a notice passes a filter that nothing matches. */
+    /** Distinguishes a notice from a user's event of that form: only a notice passes a filter that nothing matches. */
     private boolean isNotice(TidemarkClient client, String name, byte[] event) {
         JsonFields fields = JsonFields.of(event);
         long atMs = fields.number("at", 0);
