@@ -4,6 +4,7 @@ import asyncio
 import base64
 import inspect
 import json
+import logging
 import sys
 import threading
 import time
@@ -14,7 +15,9 @@ import tidemark
 
 
 def say(**line):
-    print(json.dumps(line), flush=True)
+    # Standard error shares the pipe, so another thread's warning must not land inside a long line.
+    with logging.lastResort.lock:
+        print(json.dumps(line), flush=True)
 
 
 def show(event, brief=False):
