@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.List;
 import org.junit.jupiter.api.Test;
 
 class ProgramTest {
@@ -15,7 +16,10 @@ class ProgramTest {
             String needed = " " + program.names.get(0) + ":" + program.debianPackage;
             assertTrue(script.contains(needed), ".ci/install lacks" + needed);
         }
-        String run = Files.readString(Path.of(".ci", "run"));
-        assertTrue(run.contains("\n.ci/install\n") && run.contains("export PROGRAMS=required"));
+        assertTrue(Files.readString(Path.of(".ci", "with-programs")).contains("export PROGRAMS=required"));
+        for (String name : List.of("run", "integration")) {
+            String run = Files.readString(Path.of(".ci", name));
+            assertTrue(run.contains("\n.ci/install\nsource .ci/with-programs\n"), name);
+        }
     }
 }
