@@ -776,6 +776,25 @@
       </build>
     </profile>
     <profile>
+      <!-- The unit tests without the server's simulation and the races of the shared queue, which take most of their time. -->
+      <id>quick</id>
+      <build>
+        <defaultGoal>test</defaultGoal>
+        <plugins>
+          <plugin>
+            <artifactId>maven-surefire-plugin</artifactId>
+            <configuration>
+              <excludes>
+                <exclude>**/*$*</exclude>
+                <exclude>dev/tidemark/simulation/*</exclude>
+                <exclude>dev/tidemark/archive/shared/Queue*</exclude>
+              </excludes>
+            </configuration>
+          </plugin>
+        </plugins>
+      </build>
+    </profile>
+    <profile>
       <!-- All tests that a plain build leaves out: kills, clusters, browsers, and the long rest. -->
       <id>slow</id>
       <properties>
