@@ -67,6 +67,7 @@ public final class World {
     /** Runs after each task. */
     public Runnable watcher = () -> {};
 
+    private final long seed;
     private final Consumer<String> lines;
     private long digest;
     Runnable afterTask = () -> {};
@@ -76,6 +77,7 @@ public final class World {
     private Throwable failure;
 
     public World(long seed, Consumer<String> lines) {
+        this.seed = seed;
         this.lines = lines;
         random = new Dice(seed, "clients");
         planDice = new Dice(seed, "plan");
@@ -84,6 +86,11 @@ public final class World {
         time = new Scheduler(new Dice(seed, "tasks"));
         redis.delayBy(time::overNetwork);
         time.afterEachTask(this::look);
+    }
+
+    /** New dice for one more part of a run. The same name gives the same numbers. */
+    public Dice dice(String part) {
+        return new Dice(seed, part);
     }
 
     /** Makes the keys and folders of so many shards, unless they are there. */
