@@ -23,7 +23,7 @@ jobs:
       fail-fast: false
       matrix:
         # All parts of .ci/long except speed, which needs an idle machine.
-        part: [integration, shard, mutants, seeds, loadtest, newest-jdk, servers, releases, memory, crashes, young-crashes,
+        part: [integration, shard, mutants, model, seeds, loadtest, newest-jdk, servers, releases, memory, crashes, young-crashes,
                cluster, young-cluster, durable-streams, kubernetes, outside, generated, packages]
     env:
       SEED: ${{ inputs.seed }}
