@@ -18,6 +18,7 @@ import dev.tidemark.server.OfflineVerify;
 import dev.tidemark.server.config.ConfigurationException;
 import dev.tidemark.tier.BackupCheck;
 import dev.tidemark.tier.BackupRun;
+import dev.tidemark.tier.BackupSource;
 import dev.tidemark.tier.ClusterTier;
 import dev.tidemark.tier.FormatMark;
 import dev.tidemark.tier.ObjectStore;
@@ -245,7 +246,8 @@ final class VerifyCommand implements Callable<Integer> {
         for (String name : names) {
             begin(new StreamName(name), "");
             read(client.call("POST", Map.of(), "streams", name, "verify"), client.toString());
-            InputStream journal = BackupCommand.ofJournal(client, "POST", name, "verify");
+            InputStream journal = new HttpBackupSource(client)
+                    .ofJournal("POST", new StreamName(name).journal(), BackupSource.WHOLE, "verify");
             if (journal != null) {
                 begin(new StreamName(name).journal(), "");
                 read(journal, client.toString());

@@ -23,7 +23,7 @@ public final class BackupRun {
     private BackupRun() {}
 
     /** Replaces the note. */
-    public static void lacks(DirectoryStore backup, Collection<StreamId> streams) throws IOException {
+    public static void lacks(ObjectStore backup, Collection<StreamId> streams) throws IOException {
         if (streams.isEmpty()) {
             backup.delete(NOTE);
             return;

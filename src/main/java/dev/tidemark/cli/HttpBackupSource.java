@@ -1,0 +1,166 @@
+package dev.tidemark.cli;
+
+import dev.tidemark.cli.terminal.CommandFailure;
+import dev.tidemark.client.TidemarkClient;
+import dev.tidemark.client.TidemarkException;
+import dev.tidemark.client.wire.JsonFields;
+import dev.tidemark.event.StoredFormat;
+import dev.tidemark.event.id.Gap;
+import dev.tidemark.event.id.Generation;
+import dev.tidemark.event.id.Position;
+import dev.tidemark.event.id.StreamId;
+import dev.tidemark.event.id.StreamName;
+import dev.tidemark.tier.BackupSource;
+import java.io.IOException;
+import java.io.InputStream;
+import java.nio.charset.StandardCharsets;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import org.jspecify.annotations.Nullable;
+
+/** The requests of a backup, over HTTP. */
+record HttpBackupSource(TidemarkClient client) implements BackupSource {
+    List<Listed> streams() {
+        return StreamsCommand.all(client).stream().map(HttpBackupSource::listed).toList();
+    }
+
+    private static Listed listed(JsonFields stream) {
+        Generation generation = Generation.parseOrNull(stream.text("generation", ""));
+        if (generation == null) {
+            throw CommandFailure.refused("the server's answer isn't a list of streams");
+        }
+        return new Listed(
+                new StreamId(new StreamName(stream.text("stream", "")), generation),
+                (int) stream.number("spread", 1),
+                stream.has("collect"));
+    }
+
+    @Override
+    public Position fold(Part part) throws IOException {
+        return ask(
+                () -> position(part, JsonFields.of(body(part, "POST", "fold")).text("watermark")));
+    }
+
+    @Override
+    public End end(Part part) throws IOException {
+        return ask(() -> {
+            JsonFields seam = JsonFields.of(body(part, "GET", "seam"));
+            return new End(
+                    position(part, seam.text("frontier")),
+                    seam.objects("losses").stream()
+                            .map(loss -> new Gap(
+                                    position(part, loss.text("from")),
+                                    position(part, loss.text("to")),
+                                    Gap.Reason.LOST))
+                            .toList());
+        });
+    }
+
+    @Override
+    public String record(Part part) throws IOException {
+        return ask(() -> new String(body(part, "GET", "record"), StandardCharsets.UTF_8));
+    }
+
+    @Override
+    public @Nullable String journalRecord(StreamName journal, int member) throws IOException {
+        try (InputStream record = ofJournal("GET", journal, member, "record")) {
+            return record == null ? null : new String(record.readAllBytes(), StandardCharsets.UTF_8);
+        } catch (TidemarkException e) {
+            throw refusal(e);
+        }
+    }
+
+    /** Calls a route for a journal; null if there is none. An older server refuses the parameter. */
+    @Nullable
+    InputStream ofJournal(String method, StreamName journal, int member, String route) {
+        Map<String, String> query = query(journal, member);
+        try {
+            return client.call(method, query, "streams", journal.owner().value(), route);
+        } catch (TidemarkException refused) {
+            if (refused.status() == 404
+                    || (refused.status() == 400 && query.containsKey(String.valueOf(refused.field("parameter"))))) {
+                return null;
+            }
+            throw refused;
+        }
+    }
+
+    @Override
+    public InputStream segment(Part part, Position after) throws IOException {
+        String stream = part.id().name().owner().value();
+        Map<String, String> query = query(part.id().name(), part.member());
+        if (!after.equals(Position.ZERO)) {
+            query.put("after", part.id().generation().idText(after));
+        }
+        query.put("format", Integer.toString(StoredFormat.newest()));
+        return ask(() -> {
+            try {
+                return client.call("GET", query, "streams", stream, "segment");
+            } catch (TidemarkException refused) {
+                if (refused.status() != 400) {
+                    throw refused;
+                }
+                // A server without blocks doesn't know the parameter.
+                query.remove("format");
+                return client.call("GET", query, "streams", stream, "segment");
+            }
+        });
+    }
+
+    @Override
+    public boolean isGone(StreamName stream) {
+        try {
+            var unused = client.seam(stream.value());
+            return false;
+        } catch (TidemarkException e) {
+            return e.type().equals("urn:tidemark:problem:not_found");
+        }
+    }
+
+    private static Map<String, String> query(StreamName name, int member) {
+        Map<String, String> query = new LinkedHashMap<>();
+        if (member != WHOLE) {
+            query.put("member", Integer.toString(member));
+        }
+        if (name.isJournal()) {
+            query.put(name.isOfCheckpoints() ? "checkpoints" : "journal", "true");
+        }
+        return query;
+    }
+
+    private byte[] body(Part part, String method, String route) throws IOException {
+        StreamName name = part.id().name();
+        try (InputStream response = client.call(
+                method, query(name, part.member()), "streams", name.owner().value(), route)) {
+            return response.readAllBytes();
+        }
+    }
+
+    private static Position position(Part part, @Nullable String event) {
+        Position position = event == null ? null : part.id().generation().idOrNull(event);
+        return position == null ? Position.ZERO : position;
+    }
+
+    private interface Request<T> {
+        T send() throws IOException;
+    }
+
+    private static <T> T ask(Request<T> request) throws IOException {
+        try {
+            return request.send();
+        } catch (TidemarkException e) {
+            throw refusal(e);
+        } catch (JsonFields.Malformed e) {
+            throw new IOException(e.getMessage(), e);
+        }
+    }
+
+    /** @throws Unreachable if the server hasn't responded at all */
+    private static IOException refusal(TidemarkException failure) {
+        if (failure.status() == 0) {
+            throw new Unreachable(failure);
+        }
+        return new IOException(failure.getMessage(), failure);
+    }
+}
