@@ -166,7 +166,7 @@ final class Members {
         Seen seen = nodes.get(node);
         return !node.equals(me)
                 && (seen == null
-                        || silentMs(seen) >= seen.pauses.patienceMs(watchedMs)
+                        || silentMs(seen) >= Math.max(seen.pauses.patienceMs(watchedMs), seen.line.silenceMs())
                         || (seen.refusedTwice && silentMs(seen) >= REFUSING_MS));
     }
 

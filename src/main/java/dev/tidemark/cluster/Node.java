@@ -5,6 +5,7 @@ import dev.tidemark.event.StoredFormat;
 import dev.tidemark.livelog.ClusterTable;
 import dev.tidemark.livelog.ClusterTable.Owner;
 import dev.tidemark.livelog.ClusterTable.Rows;
+import dev.tidemark.livelog.redis.PrefixOwner;
 import dev.tidemark.runtime.Clock;
 import dev.tidemark.runtime.EventLoop;
 import io.vertx.core.Future;
@@ -113,6 +114,14 @@ public final class Node implements ShardMap {
     /** A new id for a process: {@code cluster.node} and a random end. So a restarted process is a new node. */
     public static String newId(String name, Random random) {
         return name + "-" + HexFormat.of().toHexDigits(random.nextInt());
+    }
+
+    /**
+     * The time after a beat of a shard in which no other node takes that shard. The node's last heartbeat may be older than that beat by one
+     * pause between heartbeats, and a second pause is the margin.
+     */
+    public static long leaseMs(long deadAfterMs) {
+        return Math.min(PrefixOwner.LEASE_MS_MAX, deadAfterMs - 2 * Math.min(BEAT_MS, deadAfterMs / BEATS_MIN));
     }
 
     /** Names this node's address for clients. */
@@ -261,7 +270,8 @@ public final class Node implements ShardMap {
                 doubts.own(),
                 clientUrl,
                 phase(),
-                true);
+                true,
+                Math.min(options.deadAfterMs(), NodeLine.SILENCE_MS_MAX));
     }
 
     private NodeLine.Phase phase() {

@@ -24,7 +24,10 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>Then follow {@code unfit} if {@link Fitness} says so, {@code format=N} for the newest stored format that the node reads (1 if it is missing),
  * {@code doubts=0:3,4:1} for the shards of {@link Doubts}, {@code clients=URL} for its address for clients, {@code phase=DRAINING} unless its {@link Phase} is the usual one,
- * and {@code parts=1} if it takes requests that appends share. Later versions may add fields at the end.
+ * {@code parts=1} if it takes requests that appends share, and {@code silence=500} if its leases are shorter than the longest. Later versions may
+ * add fields at the end.
+ *
+ * @param silenceMs silence after which the leases of its shards have ended. Other nodes wait that long, whatever their own setting is
  */
 record NodeLine(
         String url,
@@ -38,7 +41,11 @@ record NodeLine(
         SortedMap<Integer, Long> doubts,
         @Nullable String clientUrl,
         Phase phase,
-        boolean takesParts) {
+        boolean takesParts,
+        long silenceMs) {
+
+    /** The silence that outlasts the longest lease, which is also that of older versions. */
+    static final long SILENCE_MS_MAX = 2_500;
 
     /** The place of a node between its start and its stop. */
     enum Phase {
@@ -52,7 +59,7 @@ record NodeLine(
     private static final String LIST = "(-|\\d+:\\d+(?:,\\d+:\\d+)*)";
     private static final Pattern TEXT = Pattern.compile("\\d+ (\\S+) (accepting|closed) " + LIST + " " + LIST + " "
             + LIST + " (?:-|(\\d{1,9})>(\\S+))( unfit)?(?: format=(\\d{1,9}))?(?: doubts=" + LIST + ")?"
-            + "(?: clients=(\\S+))?(?: phase=(JOINING|DRAINING|STOPPING))?( parts=1)?(?: .*)?");
+            + "(?: clients=(\\S+))?(?: phase=(JOINING|DRAINING|STOPPING))?( parts=1)?(?: silence=(\\d{1,9}))?(?: .*)?");
 
     /** A line that this version can't read: a node that has nothing and gets nothing. */
     private static final NodeLine UNREADABLE = new NodeLine(
@@ -67,7 +74,8 @@ record NodeLine(
             new TreeMap<>(),
             null,
             Phase.SERVING,
-            false);
+            false,
+            SILENCE_MS_MAX);
 
     /** A shard that its owner will hand over as soon as the target is prepared. */
     record Offer(int shard, String target) {}
@@ -87,7 +95,8 @@ record NodeLine(
                         shards(parts.group(10) == null ? "-" : parts.group(10)),
                         parts.group(11),
                         parts.group(12) == null ? Phase.SERVING : Phase.valueOf(parts.group(12)),
-                        parts.group(13) != null)
+                        parts.group(13) != null,
+                        parts.group(14) == null ? SILENCE_MS_MAX : Long.parseLong(parts.group(14)))
                 : UNREADABLE;
     }
 
@@ -122,7 +131,8 @@ record NodeLine(
                         offer == null ? "-" : offer.shard + ">" + offer.target)
                 + (fit ? "" : " unfit") + " format=" + format + (doubts.isEmpty() ? "" : " doubts=" + text(doubts))
                 + (clientUrl == null ? "" : " clients=" + clientUrl)
-                + (phase == Phase.SERVING ? "" : " phase=" + phase) + (takesParts ? " parts=1" : "");
+                + (phase == Phase.SERVING ? "" : " phase=" + phase) + (takesParts ? " parts=1" : "")
+                + (silenceMs == SILENCE_MS_MAX ? "" : " silence=" + silenceMs);
     }
 
     /** The number of a line's heartbeat; 0 if the line has none. */

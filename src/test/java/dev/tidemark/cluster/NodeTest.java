@@ -8,8 +8,10 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.tidemark.event.id.Problem;
 import io.vertx.core.Future;
+import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** How soon shards are served, and when they stay where they are. */
@@ -62,6 +64,25 @@ class NodeTest {
         assertEquals(
                 0,
                 paused.servers.values().stream().filter(server -> server.open).count());
+    }
+
+    @ParameterizedTest
+    @CsvSource({"500,500,1500", "500,1000,2000", "1000,500,2000", "2500,500,3500", "60000,500,3500"})
+    void aPausedNodeKeepsItsShardsUntilTheirLeasesHaveEnded(long ownMs, long othersMs, long takenMs) {
+        cluster.deadAfterMs = ownMs;
+        cluster.add();
+        cluster.settle();
+        cluster.deadAfterMs = othersMs;
+        cluster.add();
+        cluster.pass(20_000);
+        StubNode paused = cluster.nodes.get(0);
+        List<StubNode.Server> servers = List.copyOf(paused.servers.values());
+        assertFalse(servers.isEmpty());
+        paused.paused = true;
+        cluster.pass(Node.leaseMs(ownMs));
+        assertTrue(servers.stream().allMatch(server -> server.open));
+        cluster.pass(takenMs - Node.leaseMs(ownMs));
+        assertTrue(servers.stream().anyMatch(server -> !server.open));
     }
 
     @Test

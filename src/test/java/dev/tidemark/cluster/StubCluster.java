@@ -23,6 +23,9 @@ final class StubCluster {
     /** The server with the last claim to each shard. */
     final Map<Integer, StubNode.Server> claims = new HashMap<>();
 
+    /** The setting of the nodes that are added from now on. */
+    long deadAfterMs = 2_500;
+
     boolean tierAway;
     private int made;
 

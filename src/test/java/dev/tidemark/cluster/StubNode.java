@@ -77,7 +77,7 @@ final class StubNode implements ShardHost {
         FakeClock clock = cluster.clock;
         loop = new SimulatedLoop(clock);
         node = new Node(
-                new Node.Options(id, url, cluster.shards, 2_500),
+                new Node.Options(id, url, cluster.shards, cluster.deadAfterMs),
                 cluster.redis.table(() -> skewMs),
                 this,
                 cluster::refuses,

@@ -117,4 +117,9 @@ final class FakeAppender implements StripeAppender {
     public void close() {
         connection.close();
     }
+
+    /** Ends the connection, and reports that to its user. */
+    void breakOff() {
+        connection.broken();
+    }
 }

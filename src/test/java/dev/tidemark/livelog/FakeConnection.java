@@ -33,7 +33,7 @@ final class FakeConnection {
     }
 
     /** True if the caller may block for its reply. With a network there is only one thread, so that reply must come at once. */
-    private boolean mayBlock() {
+    static boolean mayBlock(FakeLiveLog log) {
         return log.network != null
                 && Context.isOnWorkerThread()
                 && Vertx.currentContext().isEventLoopContext();
@@ -41,7 +41,7 @@ final class FakeConnection {
 
     private <T> Promise<T> promise() {
         Context context = Vertx.currentContext();
-        return context == null || mayBlock() ? Promise.promise() : ((ContextInternal) context).promise();
+        return context == null || mayBlock(log) ? Promise.promise() : ((ContextInternal) context).promise();
     }
 
     <T> Future<T> failed(LiveLogException.Kind kind, String why) {
@@ -62,7 +62,7 @@ final class FakeConnection {
             sent.bytesHeld = log.holdsBytes(command);
             sent.replyHeld = log.holdsReply(command);
             pending.add(sent);
-            if (log.network != null && !mayBlock()) {
+            if (log.network != null && !mayBlock(log)) {
                 delay(sent, log.network);
             }
             pump();

@@ -82,6 +82,8 @@ public final class FakeLiveLog implements LiveLogReader, LiveLogTrimmer, LiveLog
     final NavigableMap<String, String> texts = new TreeMap<>();
     /** Number of Redis's restarts. */
     int restarts;
+    /** Number of times that all connections broke. */
+    int breaks;
     /** Null if commands and replies take no time. */
     @Nullable
     Executor network;
@@ -145,6 +147,7 @@ public final class FakeLiveLog implements LiveLogReader, LiveLogTrimmer, LiveLog
 
     /** Breaks all connections. Unexecuted commands are kept for {@link #arriveLate}; nothing is held any more. */
     public synchronized void dropConnections() {
+        breaks++;
         heldReplies.clear();
         heldBytes.clear();
         List<FakeConnection> broken = List.copyOf(connections);

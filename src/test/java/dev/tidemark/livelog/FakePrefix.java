@@ -1,6 +1,7 @@
 package dev.tidemark.livelog;
 
 import dev.tidemark.event.Erasure;
+import dev.tidemark.event.FakeClock;
 import dev.tidemark.event.id.Position;
 import dev.tidemark.event.id.StreamId;
 import dev.tidemark.event.id.StreamName;
@@ -9,8 +10,11 @@ import dev.tidemark.livelog.redis.PrefixOwner;
 import dev.tidemark.livelog.redis.RedisFacts;
 import dev.tidemark.livelog.redis.Replicas;
 import dev.tidemark.livelog.redis.SimulatedClaim;
+import dev.tidemark.runtime.CallerContext;
+import dev.tidemark.runtime.Clock;
 import dev.tidemark.runtime.DurationHistogram;
 import io.vertx.core.Future;
+import io.vertx.core.Vertx;
 import java.util.Collection;
 import java.util.HexFormat;
 import java.util.List;
@@ -18,7 +22,7 @@ import java.util.Map;
 import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 
-/** One owner's use of a {@link FakeLiveLog}, with the real claim that shuts earlier owners out. Passes {@link PrefixContract}. One thread. */
+/** One owner's use of a {@link FakeLiveLog}, with the real claim, check of new connections, beat and lease. Passes {@link PrefixContract}. One thread. */
 public final class FakePrefix implements LiveLog {
     static final String END = "end:";
     private static final String TOMBSTONE = "tombstone:";
@@ -32,6 +36,9 @@ public final class FakePrefix implements LiveLog {
         public long maxBytes = 1 << 20;
         public boolean isFull;
 
+        /** True for a Redis that forbids {@code INFO}, and so doesn't report its run. */
+        public boolean hidesRun;
+
         /** True while the writes of ends never arrive, although other commands do. */
         public boolean losesEnds;
     }
@@ -43,20 +50,35 @@ public final class FakePrefix implements LiveLog {
 
     private final Replicas replicas;
     private final DurationHistogram commandTimes = new DurationHistogram();
+    /** Null if nothing beats. */
+    private final Vertx vertx;
+
+    /** Our claim without its beat. */
     private String written = "";
+
+    /** The connection for commands, and its check; null before the first. */
+    private Link shared;
+
+    private Future<Void> checked;
     private boolean closed;
     private BooleanSupplier mayPack = () -> false;
 
-    /** @param epoch 0 for a single server */
+    /**
+     * An owner whose time stands still.
+     *
+     * @param epoch 0 for a single server
+     */
     public FakePrefix(FakeLiveLog redis, Reported reported, long epoch, Replicas replicas) {
-        this(redis, reported, new PrefixOwner("shard", "here", epoch), replicas);
+        this(redis, reported, new PrefixOwner("shard", "here", epoch), replicas, null, FakeClock.atStart());
     }
 
-    public FakePrefix(FakeLiveLog redis, Reported reported, PrefixOwner owner, Replicas replicas) {
+    public FakePrefix(
+            FakeLiveLog redis, Reported reported, PrefixOwner owner, Replicas replicas, Vertx vertx, Clock clock) {
         this.redis = redis;
         this.reported = reported;
-        claim = owner.epoch() == 0 ? null : new SimulatedClaim(owner, new OwnerKey());
+        claim = owner.epoch() == 0 ? null : new SimulatedClaim(owner, clock);
         this.replicas = replicas;
+        this.vertx = vertx;
     }
 
     // ---- the claim
@@ -65,22 +87,47 @@ public final class FakePrefix implements LiveLog {
     public Future<RedisFacts> open(boolean takePrefix) {
         return connectAhead().compose(connected -> {
             if (claim == null) {
-                new OwnerKey().endConnections();
-            } else if (!claim.take()) {
-                return Future.failedFuture(
-                        new LiveLogException(LiveLogException.Kind.REFUSED, "the prefix has a later owner"));
+                new Link().endOthers();
+                return Future.succeededFuture(present());
             }
-
-            return Future.succeededFuture(present());
+            return claim.take(new Link()).map(ours -> {
+                if (vertx != null) {
+                    claim.keepLease(vertx, this::beat);
+                }
+                return present();
+            });
         });
+    }
+
+    private Future<Void> beat() {
+        return ifOurs(() -> claim.beat(shared));
     }
 
     /** False if Redis names another owner, whether this one knows that or not. */
     public boolean hasClaim() {
-        return written.equals(redis.texts.getOrDefault(CLAIM, written)) && !isFenced();
+        return redis.texts.getOrDefault(CLAIM, written).startsWith(written) && !isFenced();
     }
 
-    private final class OwnerKey implements SimulatedClaim.Redis {
+    private final class Link implements SimulatedClaim.Link {
+        /** The number of breaks that this connection came after; negative once it is ended. */
+        private int breaks = redis.breaks;
+
+        /** Null unless this is a keeper's connection. */
+        private FakeAppender appender;
+
+        @Override
+        public boolean isOpen() {
+            return breaks == redis.breaks;
+        }
+
+        @Override
+        public void end() {
+            breaks = -1;
+            if (appender != null) {
+                appender.breakOff();
+            }
+        }
+
         @Override
         public String owner() {
             return redis.texts.getOrDefault(CLAIM, "");
@@ -88,31 +135,58 @@ public final class FakePrefix implements LiveLog {
 
         @Override
         public void writeOwner(String value) {
-            written = value;
+            written = value.substring(0, value.indexOf('/'));
             redis.texts.put(CLAIM, value);
         }
 
         @Override
-        public void endConnections() {
+        public String run() {
+            return reported.hidesRun ? "" : present().runId();
+        }
+
+        @Override
+        public Future<String> send(String text, Supplier<String> command) {
+            return redis.once(FakeLiveLog.Command.OTHER, text, command);
+        }
+
+        @Override
+        public void endOthers() {
+            breaks++;
             redis.dropConnections();
             redis.forgetLate();
         }
     }
 
-    /** Sends a command if the prefix is ours, or nobody's. */
+    /** Sends a command over the shared connection. If that has broken, a new one is checked first. */
     private <T> Future<T> ifOurs(Supplier<Future<T>> command) {
         if (closed) {
-            return Future.failedFuture(new LiveLogException(LiveLogException.Kind.NOT_SENT, "the live log is closed"));
+            return notSent("the live log is closed");
         }
-        if (claim == null || (!claim.isFenced() && written.equals(redis.texts.get(CLAIM)))) {
+        if (claim == null || redis.isAway()) {
             return command.get();
         }
-        return claim.check()
-                .transform(ours -> ours.succeeded()
-                        ? command.get()
-                        : connectAhead()
-                                .compose(connected -> Future.failedFuture(
-                                        new LiveLogException(LiveLogException.Kind.NOT_NOW, "the shard was taken"))));
+        if (shared == null || !shared.isOpen() || checked.failed()) {
+            shared = new Link();
+            checked = claim.check(shared);
+        }
+        return after(checked, shared, command);
+    }
+
+    private <T> Future<T> after(Future<Void> check, Link link, Supplier<Future<T>> command) {
+        if (check.succeeded()) {
+            return command.get();
+        }
+        if (FakeConnection.mayBlock(redis)) {
+            // There is only one thread, so this caller can't wait for the check.
+            return check.failed() ? Future.failedFuture(check.cause()) : notSent("the connection isn't ready");
+        }
+        return (vertx == null ? check : CallerContext.of(vertx).here(check))
+                .recover(unfit -> connectAhead().compose(connected -> Future.failedFuture(unfit)))
+                .compose(ours -> link.isOpen() ? command.get() : notSent("the connection is closed"));
+    }
+
+    private static <T> Future<T> notSent(String why) {
+        return Future.failedFuture(new LiveLogException(LiveLogException.Kind.NOT_SENT, why));
     }
 
     private <T> Future<T> ask(String text, Supplier<T> command) {
@@ -161,7 +235,7 @@ public final class FakePrefix implements LiveLog {
 
     @Override
     public Future<Void> confirmClaim() {
-        return run("confirm", () -> {});
+        return (claim == null ? Future.succeededFuture() : beat()).compose(ours -> run("confirm", () -> {}));
     }
 
     @Override
@@ -181,7 +255,7 @@ public final class FakePrefix implements LiveLog {
 
     @Override
     public boolean isTaken() {
-        return isFenced() || redis.isTaken();
+        return (claim != null && claim.isTaken()) || redis.isTaken();
     }
 
     @Override
@@ -228,10 +302,12 @@ public final class FakePrefix implements LiveLog {
 
     @Override
     public Future<StripeAppender> connect(Runnable onClosed) {
-        return ifOurs(() -> {
+        Link link = new Link();
+        Supplier<Future<StripeAppender>> connect = () -> {
             redis.packs.allowed = mayPack;
-            return redis.connect(onClosed);
-        });
+            return redis.connect(onClosed).onSuccess(made -> link.appender = (FakeAppender) made);
+        };
+        return closed || claim == null || redis.isAway() ? ifOurs(connect) : after(claim.check(link), link, connect);
     }
 
     @Override
@@ -396,7 +472,7 @@ public final class FakePrefix implements LiveLog {
 
         @Override
         public Future<String> history() {
-            return facts().map(RedisFacts::runId);
+            return ask("info", () -> new Link().run());
         }
 
         @Override

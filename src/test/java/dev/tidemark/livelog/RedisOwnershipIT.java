@@ -128,8 +128,12 @@ final class RedisOwnershipIT {
     @CsvSource({"false,false", "true,false", "false,true"})
     void aLostClaimIsWrittenAgainOnlyByAnOpenOwnerWithoutASuccessor(boolean hasSuccessor, boolean closes) {
         CompletableFuture<Boolean> witness = new CompletableFuture<>();
-        PrefixOwner owner =
-                new PrefixOwner("shard", "/data", 1, () -> Future.fromCompletionStage(witness, Vertx.currentContext()));
+        PrefixOwner owner = new PrefixOwner(
+                "shard",
+                "/data",
+                1,
+                PrefixOwner.LEASE_MS_MAX,
+                () -> Future.fromCompletionStage(witness, Vertx.currentContext()));
         try (RedisProcess redis = RedisProcess.start();
                 RealLiveLog chosen = new RealLiveLog(RealLiveLog.patient(redis.address()), owner)) {
             await(chosen.log().open(true));

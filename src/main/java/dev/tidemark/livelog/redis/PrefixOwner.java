@@ -9,9 +9,9 @@ import io.vertx.redis.client.Request;
 import io.vertx.redis.client.Response;
 import java.security.SecureRandom;
 import java.util.HexFormat;
+import java.util.List;
 import java.util.Objects;
-import java.util.Set;
-import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.IntFunction;
 import java.util.function.Supplier;
@@ -31,7 +31,7 @@ import org.slf4j.event.Level;
  *   &lt;id of the data directory&gt; &lt;token of the process&gt;/&lt;claim&gt;/&lt;beat&gt; &lt;where&gt;
  * </pre>
  *
- * The beat moves every second, and is {@code -} once the process has stopped. Every connection is checked before it is used. A process that
+ * The beat moves twice in each {@link Lease}, and is {@code -} once the process has stopped. Every connection is checked before it is used. A process that
  * claims the prefix ends the connections of the previous owner, so that a paused owner can't write any more. When the paused one goes on,
  * it sees a higher claim than its own, and stops for good. Any thread.
  */
@@ -49,6 +49,9 @@ public final class PrefixOwner {
             "redis.url: a cluster needs the commands CLIENT SETNAME, CLIENT LIST and CLIENT KILL, or two nodes could write the"
                     + " same stream; allow them (ACL SETUSER name +client|setname +client|list +client|kill), and use no proxy";
 
+    /** The lease of a single server, and the longest one of a shard. */
+    public static final long LEASE_MS_MAX = 2_000;
+
     /** Number of looks after which a beat that doesn't move is that of a dead process. */
     private static final int WATCHES = 6;
 
@@ -59,6 +62,7 @@ public final class PrefixOwner {
     /** The number of our claims; 0 if any will do. */
     private final long epoch;
 
+    private final long leaseMs;
     private final Supplier<Future<Boolean>> hasSuccessor;
 
     private final String token = HexFormat.of().toHexDigits(new SecureRandom().nextLong());
@@ -73,7 +77,7 @@ public final class PrefixOwner {
     private volatile long othersClaim;
 
     private final AtomicLong beat = new AtomicLong();
-    private final Set<RedisLink> links = ConcurrentHashMap.newKeySet();
+    private final List<Commands> links = new CopyOnWriteArrayList<>();
     /** The server that has taken the prefix from us for good; null if none has. */
     private volatile @Nullable String taken;
     /** True if no connection of others was left after the last claim. */
@@ -93,17 +97,21 @@ public final class PrefixOwner {
      * @throws IllegalArgumentException if the id is empty or has blanks
      */
     public PrefixOwner(String id, String where, long epoch) {
-        this(id, where, epoch, () -> Future.succeededFuture(false));
+        this(id, where, epoch, LEASE_MS_MAX, () -> Future.succeededFuture(false));
     }
 
-    /** @param hasSuccessor asks a witness outside Redis for a later owner, if Redis has lost the claims; completes on the caller's context */
-    public PrefixOwner(String id, String where, long epoch, Supplier<Future<Boolean>> hasSuccessor) {
+    /**
+     * @param leaseMs time after a beat in which no other owner is chosen
+     * @param hasSuccessor asks a witness outside Redis for a later owner, if Redis has lost the claims; completes on the caller's context
+     */
+    public PrefixOwner(String id, String where, long epoch, long leaseMs, Supplier<Future<Boolean>> hasSuccessor) {
         if (id.isEmpty() || id.chars().anyMatch(Character::isWhitespace)) {
             throw new IllegalArgumentException("the id of a data directory has no blanks: '" + id + "'");
         }
         this.id = id;
         this.where = where;
         this.epoch = epoch;
+        this.leaseMs = leaseMs;
         this.hasSuccessor = hasSuccessor;
     }
 
@@ -111,7 +119,21 @@ public final class PrefixOwner {
     interface Commands {
         LiveLogKeys keys();
 
+        /** The address of the server. */
+        Object address();
+
+        boolean isOpen();
+
+        /** Breaks the connection. Any thread. */
+        void end(String why);
+
+        /** Names the connection, so that the next owner can end it. */
+        Future<?> name();
+
         Future<String> get();
+
+        /** Writes the key if its value begins so, and gives its value. */
+        Future<String> replaceOurs(String beginning, String value);
 
         /** Writes the key unless it has changed, and gives its value. */
         Future<String> replace(String found, String value);
@@ -146,6 +168,10 @@ public final class PrefixOwner {
     /** The number of a chosen owner; 0 if nobody chooses. */
     public long epoch() {
         return epoch;
+    }
+
+    long leaseMs() {
+        return leaseMs;
     }
 
     boolean isAlone() {
@@ -184,19 +210,18 @@ public final class PrefixOwner {
      * an old primary that came back may take itself for the present one for a moment, but answers nothing about our keys.
      */
     public Future<Void> check(RedisLink link) {
-        links.removeIf(old -> !old.isOpen());
-        links.add(link);
-        Connection redis = new Connection(link);
-        return redis.name().compose(named -> redis.get()).compose(found -> {
-            links.stream()
-                    .filter(old -> !old.address().equals(link.address()))
-                    .forEach(old -> end(old, "the primary is at " + link.address() + " now"));
-            return judge(found, redis, 0);
-        });
+        return check(new Connection(link));
     }
 
-    private static void end(RedisLink link, String why) {
-        link.context().runOnContext(none -> link.lost(why));
+    Future<Void> check(Commands redis) {
+        links.removeIf(old -> !old.isOpen());
+        links.add(redis);
+        return redis.name().compose(named -> redis.get()).compose(found -> {
+            links.stream()
+                    .filter(old -> !old.address().equals(redis.address()))
+                    .forEach(old -> old.end("the primary is at " + redis.address() + " now"));
+            return judge(found, redis, 0);
+        });
     }
 
     /** Makes the prefix ours, whoever has it. Fails with {@link Kind#REFUSED} if somebody has it under our epoch or a later one. */
@@ -224,7 +249,7 @@ public final class PrefixOwner {
      *
      * @param watched number of looks at another process's beat that hasn't moved
      */
-    Future<Void> judge(String value, Commands redis, int watched) {
+    private Future<Void> judge(String value, Commands redis, int watched) {
         Owner found = Owner.of(value);
         boolean ours = found.token.equals(token);
         elsewhere = !ours && found.exists() && claim.get() > 0;
@@ -284,7 +309,7 @@ public final class PrefixOwner {
             if (has) {
                 othersClaim = epoch + 1;
                 taken = "another node";
-                links.forEach(open -> end(open, "the prefix was taken"));
+                links.forEach(open -> open.end("the prefix was taken"));
                 return Future.succeededFuture("");
             }
             if (closed) {
@@ -334,14 +359,18 @@ public final class PrefixOwner {
 
     // ---- while it is ours
 
-    /** Moves our beat, once a second, and checks that the prefix is still ours. If not, all connections end. */
+    /** Moves our beat, and checks that the prefix is still ours. If not, all connections end. */
     Future<Void> beat(RedisLink link) {
-        return say(link, Long.toString(beat.incrementAndGet())).compose(now -> {
+        return beat(new Connection(link));
+    }
+
+    Future<Void> beat(Commands redis) {
+        return say(redis, Long.toString(beat.incrementAndGet())).compose(now -> {
             if (now.token.equals(token)) {
                 return Future.succeededFuture();
             }
             if (!now.exists()) {
-                return judge(now.text, new Connection(link), 0);
+                return judge(now.text, redis, 0);
             }
             elsewhere = true;
             if (isChosen()) {
@@ -350,9 +379,9 @@ public final class PrefixOwner {
             LOG.atLevel(isChosen() ? Level.WARN : Level.ERROR)
                     .log(
                             "the Redis prefix '{}' was taken by the server on {}",
-                            link.keys().prefix(),
+                            redis.keys().prefix(),
                             now.where);
-            links.forEach(open -> end(open, "the prefix was taken"));
+            links.forEach(open -> open.end("the prefix was taken"));
             return Future.succeededFuture();
         });
     }
@@ -364,12 +393,12 @@ public final class PrefixOwner {
 
     /** Tells that nothing is written any more, so that the next process needn't watch our beat. */
     Future<Void> release(RedisLink link) {
-        return say(link, STOPPED).mapEmpty();
+        return say(new Connection(link), STOPPED).mapEmpty();
     }
 
-    private Future<Owner> say(RedisLink link, String now) {
-        Request request = Scripts.eval(Scripts.BEAT, link.keys().owner()).arg(id + " " + token + "/");
-        return text(link, request.arg(value(claim.get(), now))).map(Owner::of);
+    private Future<Owner> say(Commands redis, String now) {
+        return redis.replaceOurs(id + " " + token + "/", value(claim.get(), now))
+                .map(Owner::of);
     }
 
     private static Future<String> text(RedisLink link, Request request) {
@@ -393,6 +422,28 @@ public final class PrefixOwner {
         @Override
         public LiveLogKeys keys() {
             return link.keys();
+        }
+
+        @Override
+        public Object address() {
+            return link.address();
+        }
+
+        @Override
+        public boolean isOpen() {
+            return link.isOpen();
+        }
+
+        @Override
+        public void end(String why) {
+            link.context().runOnContext(none -> link.lost(why));
+        }
+
+        @Override
+        public Future<String> replaceOurs(String beginning, String value) {
+            return text(
+                    link,
+                    Scripts.eval(Scripts.BEAT, keys().owner()).arg(beginning).arg(value));
         }
 
         @Override
@@ -426,7 +477,8 @@ public final class PrefixOwner {
                     .map(list -> list != null && others(list).findAny().isEmpty());
         }
 
-        Future<?> name() {
+        @Override
+        public Future<?> name() {
             return client("SETNAME", names + token);
         }
 

@@ -16,6 +16,7 @@ import dev.tidemark.livelog.entry.EntryCodec;
 import dev.tidemark.runtime.Clock;
 import dev.tidemark.runtime.DurationHistogram;
 import io.vertx.core.Future;
+import io.vertx.core.Promise;
 import io.vertx.core.Vertx;
 import io.vertx.redis.client.Command;
 import io.vertx.redis.client.Request;
@@ -38,9 +39,6 @@ import org.jspecify.annotations.Nullable;
  * is away: calls fail within the timeouts, and the next call tries to connect again.
  */
 public final class RedisLiveLog implements LiveLog {
-    private static final long BEAT_MS = 1_000;
-    /** Time without an answered beat after which the next owner may be at work. Shorter than the default of {@code cluster.dead_after}. */
-    private static final long UNHEARD_NS = 2_000_000_000;
     /** Longest time that a clean stop spends on giving the prefix up in Redis. */
     private static final long RELEASE_MS = 500;
     /** Time after the claim in which the primary isn't looked up again. A start makes several connections, and clients may wait for it. */
@@ -59,11 +57,11 @@ public final class RedisLiveLog implements LiveLog {
     private final PrefixOwner owner;
     private final Clock clock;
     private final CommandConnections connections;
-    private final AtomicBoolean beating = new AtomicBoolean();
+    private final Lease lease;
+    /** True while the replicas that have a beat are counted. */
+    private final AtomicBoolean counting = new AtomicBoolean();
     /** The timer of the beat; negative before {@link #open}. */
     private volatile long beat = -1;
-    /** Time of the last beat that Redis answered. */
-    private volatile long heardNs;
 
     /** The server on which the prefix was claimed. */
     private volatile @Nullable Primary first;
@@ -83,6 +81,7 @@ public final class RedisLiveLog implements LiveLog {
         this.keys = settings.keys();
         this.owner = owner;
         this.clock = clock;
+        lease = new Lease(owner, clock);
         PrimaryLookup lookup = settings.address().lookup();
         // The primary of a Redis Cluster stops by itself when it is cut off.
         this.replicas =
@@ -113,10 +112,7 @@ public final class RedisLiveLog implements LiveLog {
         RedisLink ready = ahead.getAndSet(null);
         Function<RedisLink, Future<RedisFacts>> claim = link -> claim(link, takePrefix);
         return (ready == null ? RedisLink.once(vertx, settings, clock, claim) : ready.once(claim))
-                .onSuccess(claimed -> {
-                    heardNs = clock.monotonicNs();
-                    beat = vertx.setPeriodic(BEAT_MS, timer -> beat());
-                });
+                .onSuccess(claimed -> beat = lease.keep(vertx, this::beat));
     }
 
     private Future<RedisFacts> claim(RedisLink link, boolean takePrefix) {
@@ -125,7 +121,7 @@ public final class RedisLiveLog implements LiveLog {
             if (refusal != null) {
                 return Future.failedFuture(new LiveLogException(Kind.REFUSED, refusal));
             }
-            Future<Void> claimed = takePrefix ? owner.take(link) : owner.check(link);
+            Future<Void> claimed = lease.renew(() -> takePrefix ? owner.take(link) : owner.check(link));
             return claimed.recover(failure -> NeededCommands.explain(failure, link, replicas.areWanted()))
                     .compose(ours -> {
                         first = new Primary(settings.withAddress(link.address()), clock.monotonicNs());
@@ -175,16 +171,23 @@ public final class RedisLiveLog implements LiveLog {
         return commandTimes;
     }
 
-    private void beat() {
-        if (beating.compareAndSet(false, true)) {
-            use(redis -> owner.beat(redis.link).compose(written -> {
-                        heardNs = clock.monotonicNs();
-                        return replicas.areWanted()
-                                ? countReplicas(redis.link).compose(counted -> vote(redis.link))
-                                : Future.succeededFuture();
-                    }))
-                    .onComplete(done -> beating.set(false));
-        }
+    /** Completes before the replicas are counted, because that may take longer than a lease. */
+    private Future<Void> beat() {
+        Promise<Void> written = Promise.promise();
+        use(redis -> beat(redis.link).compose(ours -> {
+                    written.complete();
+                    return replicas.areWanted() && counting.compareAndSet(false, true)
+                            ? countReplicas(redis.link)
+                                    .compose(counted -> vote(redis.link))
+                                    .onComplete(voted -> counting.set(false))
+                            : Future.succeededFuture();
+                }))
+                .onFailure(written::tryFail);
+        return written.future();
+    }
+
+    private Future<Void> beat(RedisLink link) {
+        return lease.renew(() -> owner.beat(link));
     }
 
     /** Counts the replicas that have the beat. So it is known without appends, too, that some are missing or came back. */
@@ -243,7 +246,7 @@ public final class RedisLiveLog implements LiveLog {
 
     @Override
     public boolean isTaken() {
-        return owner.isTaken() || (owner.isChosen() && clock.monotonicNs() - heardNs > UNHEARD_NS);
+        return lease.isLost();
     }
 
     @Override
@@ -407,7 +410,7 @@ public final class RedisLiveLog implements LiveLog {
         return use(redis -> {
             RedisLink link = redis.link;
             // Newer versions of Redis wait only for what the same connection has written.
-            Future<Void> written = owner.beat(link);
+            Future<Void> written = beat(link);
             return link.ask(Request.cmd(Command.ROLE))
                     .compose(role -> written.compose(ours -> countConnected(role, link)))
                     .compose(counted -> vote(link))

@@ -3,6 +3,7 @@ package dev.tidemark.server.config;
 import dev.tidemark.adopt.sources.AdoptedSources;
 import dev.tidemark.archive.shared.QueueOptions;
 import dev.tidemark.cluster.LocalShards;
+import dev.tidemark.cluster.Node;
 import dev.tidemark.event.id.StreamName;
 import dev.tidemark.event.settings.Setting;
 import dev.tidemark.event.settings.Units;
@@ -181,6 +182,7 @@ public final class ShardSettings {
                 url == null ? null : RedisAddress.parse(url),
                 address -> redis(address, prefix),
                 takePrefix,
+                Node.leaseMs(get(ConfigurationKey.CLUSTER_DEAD_AFTER)),
                 get(ConfigurationKey.REDIS_MEMORY_HIGH),
                 get(ConfigurationKey.REDIS_FSYNC),
                 get(ConfigurationKey.REDIS_MAXMEMORY));

@@ -45,6 +45,7 @@ public record LiveLogParts(
      * @param address null to start our own Redis
      * @param settings gives the settings for the use of the Redis at an address
      * @param takePrefix true to take the prefix over from another owner
+     * @param leaseMs time after a beat in which no other node takes a shard
      * @param memoryHighPercent use of its memory from which Redis counts as nearly full
      * @param fsync of our own Redis, like {@code maxmemory}
      */
@@ -52,6 +53,7 @@ public record LiveLogParts(
             @Nullable RedisAddress address,
             Function<RedisAddress, RedisSettings> settings,
             boolean takePrefix,
+            long leaseMs,
             int memoryHighPercent,
             String fsync,
             long maxmemory) {}

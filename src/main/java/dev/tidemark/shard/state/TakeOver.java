@@ -189,7 +189,9 @@ public final class TakeOver {
     private LiveLog liveLog(DataDirectory data) {
         SuccessorCheck check = new SuccessorCheck(vertx, () -> hasSuccessor(data));
         return LiveLogParts.external(
-                machine, options.redis(), new PrefixOwner("shard", data.place(), epoch, check::run));
+                machine,
+                options.redis(),
+                new PrefixOwner("shard", data.place(), epoch, options.redis().leaseMs(), check::run));
     }
 
     private boolean hasSuccessor(DataDirectory data) throws IOException {

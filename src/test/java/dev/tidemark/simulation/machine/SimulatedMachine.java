@@ -260,7 +260,12 @@ public final class SimulatedMachine implements Machine, Network {
                 ? 0
                 : Integer.parseInt(settings.keys().prefix().replaceAll("\\D", ""));
         return new FakePrefix(
-                world.prefixes.get(shard), world.redisReports, owner, new Replicas(settings.safety(), false, clock));
+                world.prefixes.get(shard),
+                world.redisReports,
+                owner,
+                new Replicas(settings.safety(), false, clock),
+                vertx,
+                clock);
     }
 
     @Override
