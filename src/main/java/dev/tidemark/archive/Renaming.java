@@ -4,6 +4,7 @@ import dev.tidemark.archive.data.Disk;
 import dev.tidemark.catalog.RecordText;
 import dev.tidemark.catalog.StreamRecord;
 import dev.tidemark.event.id.StreamId;
+import dev.tidemark.runtime.Points;
 import io.vertx.core.json.DecodeException;
 import io.vertx.core.json.JsonObject;
 import java.io.IOException;
@@ -101,6 +102,7 @@ final class Renaming {
 
     private void move() throws IOException {
         Disk.createDirectories(Disk.directoryOf(to));
+        Points.pass();
         Files.move(from, to, StandardCopyOption.ATOMIC_MOVE);
         Disk.REAL.forceDirectory(Disk.directoryOf(to));
         Disk.REAL.forceDirectory(Disk.directoryOf(from));

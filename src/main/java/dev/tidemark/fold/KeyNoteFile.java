@@ -3,6 +3,7 @@ package dev.tidemark.fold;
 import dev.tidemark.archive.data.Disk;
 import dev.tidemark.archive.shared.SharedQueue;
 import dev.tidemark.event.id.Position;
+import dev.tidemark.runtime.Points;
 import dev.tidemark.stream.KeyNote;
 import io.vertx.core.json.DecodeException;
 import io.vertx.core.json.JsonObject;
@@ -30,6 +31,7 @@ final class KeyNoteFile {
     /** Null if there is no note, or if a power loss has torn it. */
     static @Nullable KeyNote read(Path folder) throws IOException {
         Path file = folder.resolve(SharedQueue.NOTE_FILE);
+        Points.pass();
         try {
             return parse(Files.readString(file));
         } catch (NoSuchFileException none) {

@@ -86,6 +86,9 @@ final class ShardSimulation {
         world.trace(world.redis.packs.choose(world.random));
         world.count(plan.defaultLags() ? "default lags" : "short lags");
         try {
+            world.holds.oneJobIn = world.dice("pace").oneOf(List.of(0, 3, 10, 10));
+            world.holds.mayBeLong = true;
+            world.holds.onTrouble = site::trouble;
             site.start();
             for (int i = 0; i < STEPS; i++) {
                 step();
@@ -101,6 +104,7 @@ final class ShardSimulation {
                 }
             }
             pause(0);
+            world.holds.mayBeLong = false;
             boolean endsIdle = world.oneIn(3);
             if (endsIdle) {
                 // Lifetimes must end although no request wakes their streams.
@@ -127,7 +131,7 @@ final class ShardSimulation {
             }
             deleteEverything();
             if (!plan.inCluster() && plan.loss() == Plan.Loss.NOTHING) {
-
+                world.holds.oneJobIn = 0;
                 new SpoiledFile(new ScriptedClient(world, site), plan.hasTier()).run();
             }
         } finally {

@@ -2,6 +2,7 @@ package dev.tidemark.archive.shared;
 
 import dev.tidemark.archive.ArchiveAppender;
 import dev.tidemark.archive.data.DiskReserve;
+import dev.tidemark.runtime.JobLock;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -17,7 +18,6 @@ import java.util.concurrent.CompletionException;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.Executor;
 import java.util.concurrent.atomic.AtomicBoolean;
-import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.Function;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -35,7 +35,7 @@ final class SharedWriter {
     private static final byte[] NO_EXCERPTS = new byte[0];
 
     /** Held while the log is written. Fair, so that a compaction's steps let others in between. */
-    final ReentrantLock writing = new ReentrantLock(true);
+    final JobLock writing = JobLock.fair();
 
     private final SharedLog log;
     private final Rows rows;

@@ -10,6 +10,7 @@ import dev.tidemark.archive.queue.OpenQueue;
 import dev.tidemark.archive.queue.PlainReader;
 import dev.tidemark.event.id.Position;
 import dev.tidemark.event.id.StreamId;
+import dev.tidemark.runtime.Points;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -102,6 +103,7 @@ public final class OpenFiles {
 
     /** Takes a lease of the files, and opens them if they aren't open. */
     FileLease lease() {
+        Points.pass();
         FileLease lease;
         synchronized (opening) {
             throwIfGone();
@@ -122,7 +124,9 @@ public final class OpenFiles {
         while (true) {
             try (FileLease lease = lease()) {
                 try {
+                    Points.pass();
                     T found = read.apply(lease);
+                    Points.pass();
                     if (lease.hasOldest()) {
                         return found;
                     }
@@ -138,6 +142,7 @@ public final class OpenFiles {
     /** Reads without opening the files. Null if they are open anyway, aren't plainly good, or have changed meanwhile. */
     @SuppressWarnings("ReferenceEquality") // each change makes a new array
     <T> @Nullable T readPlainly(Function<ReaderLease, T> read) {
+        Points.pass();
         int[] before;
         ArchiveView view;
         synchronized (opening) {
@@ -150,7 +155,9 @@ public final class OpenFiles {
         }
         try (PlainLease lease = new PlainLease(
                 new PlainReader(folder, view.end(), archive.excerptBytesMax()), before, view, isAdopted())) {
+            Points.pass();
             T found = read.apply(lease);
+            Points.pass();
             synchronized (opening) {
                 return queue == null && cycles == before ? found : null;
             }

@@ -28,6 +28,7 @@ import dev.tidemark.event.id.Gap;
 import dev.tidemark.event.id.OrdinalRange;
 import dev.tidemark.event.id.Position;
 import dev.tidemark.event.id.StreamId;
+import dev.tidemark.runtime.JobLock;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -79,7 +80,7 @@ public final class StreamArchive implements ArchiveAppender, ArchiveCopy.Source 
     private volatile boolean isUsed;
 
     /** Held during every call that writes, and while the end is searched for. */
-    private final Object writing = new Object();
+    private final JobLock writing = new JobLock();
     // Written under `writing`, read by any thread.
     private volatile ArchiveView view = ArchiveView.EMPTY;
     private volatile boolean opened;
@@ -190,10 +191,13 @@ public final class StreamArchive implements ArchiveAppender, ArchiveCopy.Source 
             isUsed = true;
         }
         if (!opened) {
-            synchronized (writing) {
+            writing.lock();
+            try {
                 if (!opened) {
                     recover();
                 }
+            } finally {
+                writing.unlock();
             }
         }
     }
@@ -213,12 +217,15 @@ public final class StreamArchive implements ArchiveAppender, ArchiveCopy.Source 
 
     @Override
     public Position prove() {
-        synchronized (writing) {
+        writing.lock();
+        try {
             proveFolder();
             if (!opened || !endsAsItDid() || (inDoubt && !repair())) {
                 recover();
             }
             return readableThrough();
+        } finally {
+            writing.unlock();
         }
     }
 
@@ -302,12 +309,15 @@ public final class StreamArchive implements ArchiveAppender, ArchiveCopy.Source 
      * True if the files end as they did when W was published, or if the archive isn't open. False also if lost files are there again.
      */
     public boolean endsAsItDid() {
-        synchronized (writing) {
+        writing.lock();
+        try {
             try {
                 return !opened || (mark.isIn(folder) && (mark == markOfWatermark || !markOfWatermark.isIn(folder)));
             } catch (IOException e) {
                 throw Disk.failed("the end of the archive in " + folder + " can't be looked at", e);
             }
+        } finally {
+            writing.unlock();
         }
     }
 
@@ -456,7 +466,8 @@ public final class StreamArchive implements ArchiveAppender, ArchiveCopy.Source 
 
     /** Runs a change, after the repair that an earlier failure left to do. */
     private void change(Change change) {
-        synchronized (writing) {
+        writing.lock();
+        try {
             open();
             Position before = readableThrough();
             if (inDoubt && !prove().equals(before)) {
@@ -466,6 +477,8 @@ public final class StreamArchive implements ArchiveAppender, ArchiveCopy.Source 
                                 + folder.idText(readableThrough()) + " and goes on from there");
             }
             write(change);
+        } finally {
+            writing.unlock();
         }
     }
 
@@ -482,7 +495,8 @@ public final class StreamArchive implements ArchiveAppender, ArchiveCopy.Source 
 
     @Override
     public void force() {
-        synchronized (writing) {
+        writing.lock();
+        try {
             open();
             write(() -> {
                 if (inDoubt) {
@@ -499,12 +513,15 @@ public final class StreamArchive implements ArchiveAppender, ArchiveCopy.Source 
                             "the archive in " + folder + " lacks what it held before this fold");
                 }
             });
+        } finally {
+            writing.unlock();
         }
     }
 
     @Override
     public void publish(Position watermark) {
-        synchronized (writing) {
+        writing.lock();
+        try {
             open();
             if (watermark.equals(writer.forcedThrough())) {
                 write(this::publishForced);
@@ -512,6 +529,8 @@ public final class StreamArchive implements ArchiveAppender, ArchiveCopy.Source 
                 throw new IllegalArgumentException("W of " + id + " is " + readableThrough() + ", forced is up to "
                         + writer.forcedThrough() + ": it can't become " + watermark);
             }
+        } finally {
+            writing.unlock();
         }
     }
 
@@ -546,7 +565,8 @@ public final class StreamArchive implements ArchiveAppender, ArchiveCopy.Source 
 
     @Override
     public Position prune(Position olderThan, long bytesMax, long keptMs, Position through) {
-        synchronized (writing) {
+        writing.lock();
+        try {
             Position next = Pruning.nextByName(folder, olderThan, bytesMax);
             if (next != null) {
                 return next;
@@ -562,6 +582,8 @@ public final class StreamArchive implements ArchiveAppender, ArchiveCopy.Source 
             }
             write(() -> pruning.run(path(), files, archive.disk(), missing -> view = view.next(view.end(), missing)));
             return pruning.next();
+        } finally {
+            writing.unlock();
         }
     }
 
@@ -585,7 +607,8 @@ public final class StreamArchive implements ArchiveAppender, ArchiveCopy.Source 
 
     @Override
     public boolean mend(List<Slice> events) {
-        synchronized (writing) {
+        writing.lock();
+        try {
             Position unused = prove();
             ArchiveTotals end = view.end().copy();
             boolean mended;
@@ -606,12 +629,15 @@ public final class StreamArchive implements ArchiveAppender, ArchiveCopy.Source 
                 archive.troubles().mended(id, files.name(end.cycle), 0);
             }
             return mended;
+        } finally {
+            writing.unlock();
         }
     }
 
     @Override
     public void putAsideAfter(Position event) {
-        synchronized (writing) {
+        writing.lock();
+        try {
             ArchiveTotals known = view.end();
             inDoubt = true;
             ArchiveTotals found = new Recovery(
@@ -620,6 +646,8 @@ public final class StreamArchive implements ArchiveAppender, ArchiveCopy.Source 
             shortened(known, found);
             takeUp(found);
             holes.forget();
+        } finally {
+            writing.unlock();
         }
     }
 
@@ -631,10 +659,13 @@ public final class StreamArchive implements ArchiveAppender, ArchiveCopy.Source 
 
     /** Runs a step of a sweep while nothing is written, and the folder isn't deleted. */
     void alone(Change step) throws IOException {
-        synchronized (writing) {
+        writing.lock();
+        try {
             proveFolder();
             forceSwap();
             step.run();
+        } finally {
+            writing.unlock();
         }
     }
 
@@ -700,12 +731,15 @@ public final class StreamArchive implements ArchiveAppender, ArchiveCopy.Source 
 
     @Override
     public void close() {
-        synchronized (writing) {
+        writing.lock();
+        try {
             if (opened && !view.isEmpty() && !inDoubt && Files.isDirectory(folder.path())) {
                 // The next start must know of a loss that no event has followed.
                 CleanClose.write(folder.path(), lostEnd.or(view.end()));
             }
             files.retire();
+        } finally {
+            writing.unlock();
         }
         archive.closed(this);
     }
@@ -713,9 +747,12 @@ public final class StreamArchive implements ArchiveAppender, ArchiveCopy.Source 
     /** Closes the archive for good; {@link Archive#delete} then removes the files. */
     public void delete() {
         files.delete();
-        synchronized (writing) {
+        writing.lock();
+        try {
             folder.close();
             files.retire();
+        } finally {
+            writing.unlock();
         }
         archive.closed(this);
     }

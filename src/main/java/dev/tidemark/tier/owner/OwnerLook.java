@@ -1,6 +1,7 @@
 package dev.tidemark.tier.owner;
 
 import dev.tidemark.runtime.Clock;
+import dev.tidemark.runtime.JobLock;
 import dev.tidemark.tier.TierOwner;
 import java.io.IOException;
 
@@ -25,7 +26,9 @@ final class OwnerLook {
     private final TierOwner owner;
     private final Clock clock;
 
-    // Guarded by this object.
+    private final JobLock looking = new JobLock();
+
+    // Guarded by `looking`.
     /** True if the last look found our claim, and may be relied on. */
     private boolean good;
 
@@ -37,11 +40,16 @@ final class OwnerLook {
     }
 
     /** @throws IOException if another server has taken the tier over, or if the store fails */
-    synchronized void now() throws IOException {
-        good = false;
-        owner.check();
-        lookedNs = clock.monotonicNs();
-        good = true;
+    void now() throws IOException {
+        looking.lock();
+        try {
+            good = false;
+            owner.check();
+            lookedNs = clock.monotonicNs();
+            good = true;
+        } finally {
+            looking.unlock();
+        }
     }
 
     void unlessRecent() throws IOException {
@@ -53,9 +61,14 @@ final class OwnerLook {
         unlessWithin(SELDOM_NS);
     }
 
-    private synchronized void unlessWithin(long ageNsMax) throws IOException {
-        if (!good || clock.monotonicNs() - lookedNs > ageNsMax) {
-            now();
+    private void unlessWithin(long ageNsMax) throws IOException {
+        looking.lock();
+        try {
+            if (!good || clock.monotonicNs() - lookedNs > ageNsMax) {
+                now();
+            }
+        } finally {
+            looking.unlock();
         }
     }
 }

@@ -2,8 +2,11 @@ package dev.tidemark.simulation.machine;
 
 import com.google.errorprone.annotations.CanIgnoreReturnValue;
 import dev.tidemark.runtime.Clock;
+import dev.tidemark.runtime.JobLock;
+import dev.tidemark.runtime.Points;
 import io.netty.util.internal.InternalThreadLocalMap;
 import io.vertx.core.impl.VertxThread;
+import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
@@ -16,8 +19,10 @@ import java.util.concurrent.FutureTask;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.function.BooleanSupplier;
+import java.util.function.Consumer;
+import java.util.stream.Collectors;
 
-/** Runs the tasks of all simulated threads on one real thread, in simulated time. A task is never interrupted by another. */
+/** Runs the tasks of all simulated threads one at a time, in simulated time. Only a worker's task can be overtaken by others, see {@link Jobs}. */
 public final class Scheduler implements Clock {
     /** Shortly before midnight, so that archives begin a new file during a run. */
     private static final long FIRST_MS = 1_795_910_400_000L - 40_000;
@@ -38,16 +43,53 @@ public final class Scheduler implements Clock {
 
     /** A simulated thread, or a pool of them. */
     static final class Lane {
-        final boolean isWorker;
+        /** The size of a pool of workers; 0 for an event loop. */
+        final int threads;
+
         final Process process;
+        /** The tasks of workers that are due, and have no thread. */
+        final Queue<Runnable> waiting = new ArrayDeque<>();
         /** Netty's thread locals. */
         InternalThreadLocalMap locals;
 
+        int busy;
         long lastDueNs;
 
-        Lane(boolean isWorker, Process process) {
-            this.isWorker = isWorker;
+        Lane(int threads, Process process) {
+            this.threads = threads;
             this.process = process;
+        }
+
+        boolean isWorker() {
+            return threads > 0;
+        }
+    }
+
+    /** The thread of the simulation itself, of all event loops, and of the jobs that aren't held. */
+    private final class Host extends VertxThread implements Points.Observer {
+        Host(Runnable simulation) {
+            super(simulation, "simulation", false, 1, TimeUnit.DAYS);
+            setDaemon(true);
+        }
+
+        @Override
+        public boolean isWorker() {
+            return running.isWorker();
+        }
+
+        /** Vert.x interrupts workers when their context closes. That would hit all lanes. */
+        @Override
+        public void interrupt() {}
+
+        @Override
+        public void atPoint() {}
+
+        @Override
+        public void needs(JobLock lock) {
+            if (lock.owner() instanceof JobThread && running != outside && !running.isWorker()) {
+                throw holds.fail("an event loop waits for the lock of a job");
+            }
+            jobs.free(lock);
         }
     }
 
@@ -55,9 +97,11 @@ public final class Scheduler implements Clock {
 
     private final Queue<Task> tasks =
             new PriorityQueue<>(Comparator.comparingLong(Task::dueNs).thenComparingLong(Task::number));
-    private final Lane outside = new Lane(false, new Process());
+    private final Lane outside = new Lane(0, new Process());
     private final Random random;
-    private VertxThread thread;
+    private final Holds holds;
+    final Jobs jobs;
+    private Host thread;
     private Lane running = outside;
     private Runnable afterTask = () -> {};
     private long nowNs = 1_000_000_000;
@@ -65,24 +109,25 @@ public final class Scheduler implements Clock {
     private long numbers;
     private long latestWallMs;
 
-    public Scheduler(Random random) {
+    /** Gets the origin of each task; null if nobody wants that. */
+    Consumer<String> origins;
+
+    Scheduler(Random random, Holds holds) {
         this.random = random;
+        this.holds = holds;
+        jobs = new Jobs(this, holds);
     }
 
     /** Runs a simulation on a thread that Vert.x takes for one of its own, and waits for the result. */
     public <T> T host(Callable<T> simulation) throws InterruptedException, ExecutionException {
-        FutureTask<T> result = new FutureTask<>(simulation);
-        thread = new VertxThread(result, "simulation", false, 1, TimeUnit.DAYS) {
-            @Override
-            public boolean isWorker() {
-                return running.isWorker;
+        FutureTask<T> result = new FutureTask<>(() -> {
+            try {
+                return simulation.call();
+            } finally {
+                jobs.close();
             }
-
-            /** Vert.x interrupts workers when their context closes. That would hit all lanes. */
-            @Override
-            public void interrupt() {}
-        };
-        thread.setDaemon(true);
+        });
+        thread = new Host(result);
         thread.start();
         try {
             return result.get(STUCK_SECONDS, TimeUnit.SECONDS);
@@ -167,13 +212,13 @@ public final class Scheduler implements Clock {
         at(nowNs + delayNs(1_000_000, 40, 150_000_000), outside, arrival);
     }
 
-    void soon(Lane lane, boolean inOrder, Runnable work) {
+    void soon(Lane lane, Runnable work) {
         // Vert.x's cleaner closes forgotten pools from a real thread, whenever the garbage is collected.
-        if (thread.equals(Thread.currentThread())) {
+        if (Thread.currentThread() instanceof Points.Observer) {
             long dueNs =
-                    nowNs + (lane.isWorker ? delayNs(2_000_000, 12, 100_000_000) : delayNs(100_000, 50, 20_000_000));
-            lane.lastDueNs = inOrder ? Math.max(lane.lastDueNs, dueNs) : dueNs;
-            at(lane.lastDueNs, lane, work);
+                    nowNs + (lane.isWorker() ? delayNs(2_000_000, 12, 100_000_000) : delayNs(100_000, 50, 20_000_000));
+            lane.lastDueNs = lane.threads <= 1 ? Math.max(lane.lastDueNs, dueNs) : dueNs;
+            at(lane.lastDueNs, lane, lane.isWorker() ? () -> jobs.start(lane, work) : work);
         }
     }
 
@@ -182,7 +227,24 @@ public final class Scheduler implements Clock {
     }
 
     void at(long dueNs, Lane lane, Runnable work) {
+        if (origins != null) {
+            origins.accept("task " + numbers + " at " + dueNs + " from " + callers());
+        }
         tasks.add(new Task(dueNs, numbers++, lane, work));
+    }
+
+    private static String callers() {
+        return StackWalker.getInstance()
+                .walk(frames -> frames.filter(frame -> frame.getClassName().startsWith("dev.tidemark")
+                                && !frame.getClassName().contains(".simulation.machine."))
+                        .limit(5)
+                        .map(frame -> frame.getFileName() + ":" + frame.getLineNumber())
+                        .collect(Collectors.joining(" ")));
+    }
+
+    /** Number of all tasks so far. */
+    long tasks() {
+        return numbers;
     }
 
     void pause(Process process) {

@@ -3,6 +3,7 @@ package dev.tidemark.simulation.machine;
 import dev.tidemark.archive.data.Disk;
 import dev.tidemark.archive.format.RollFileHeader;
 import dev.tidemark.event.id.StreamName;
+import dev.tidemark.runtime.Points;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
@@ -47,6 +48,7 @@ final class SimulatedDisk extends Disk {
 
     @Override
     public long usableBytes(Path directory) {
+        Points.pass();
         return Files.exists(directory) && !machine.isDiskFull ? world.freeBytes : 0;
     }
 
@@ -56,6 +58,7 @@ final class SimulatedDisk extends Disk {
         if (watches) {
             remember(file);
         }
+        Points.pass();
     }
 
     @Override
@@ -64,6 +67,7 @@ final class SimulatedDisk extends Disk {
     }
 
     private void attempt(Path path) throws IOException {
+        Points.pass();
         machine.beforeWrite();
         if (!Files.exists(path)) {
             throw new NoSuchFileException(path.toString());

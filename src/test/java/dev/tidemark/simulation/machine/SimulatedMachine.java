@@ -33,7 +33,7 @@ import java.util.Random;
 import java.util.concurrent.CountDownLatch;
 import java.util.function.LongSupplier;
 
-/** The machine of one process. A kill comes between two tasks, or in the middle of one, just before a force or a write to the bucket. */
+/** The machine of one process. A kill comes between two tasks, while a job is held, or just before a force or a write to the bucket. */
 public final class SimulatedMachine implements Machine, Network {
     private final World world;
     private final Path data;
@@ -152,6 +152,7 @@ public final class SimulatedMachine implements Machine, Network {
         if (process.isAlive) {
             kill();
         }
+        world.time.jobs.end(process);
         archives.forEach(Archive::end);
         archives.clear();
         Files.deleteIfExists(remains().resolve("lock"));

@@ -1,5 +1,6 @@
 package dev.tidemark.simulation.machine;
 
+import dev.tidemark.runtime.Points;
 import dev.tidemark.tier.ObjectStore;
 import dev.tidemark.tier.StoreUrl;
 import java.io.EOFException;
@@ -66,15 +67,21 @@ record SimulatedStore(World world, SimulatedMachine machine, NavigableMap<String
         if (from + length > object.length) {
             throw new EOFException(name);
         }
-        return Arrays.copyOfRange(object, (int) from, (int) from + length);
+        return onItsWay(Arrays.copyOfRange(object, (int) from, (int) from + length));
     }
 
     @Override
     public List<Stored> list(String prefix) throws IOException {
         reach();
-        return bucket.subMap(prefix, prefix + Character.MAX_VALUE).entrySet().stream()
+        return onItsWay(bucket.subMap(prefix, prefix + Character.MAX_VALUE).entrySet().stream()
                 .map(object -> new Stored(object.getKey(), object.getValue().length))
-                .toList();
+                .toList());
+    }
+
+    /** A response may be outdated when it arrives. */
+    private static <T> T onItsWay(T response) {
+        Points.pass();
+        return response;
     }
 
     @Override
@@ -83,6 +90,7 @@ record SimulatedStore(World world, SimulatedMachine machine, NavigableMap<String
     }
 
     private void reach() throws IOException {
+        Points.pass();
         if (!machine.isAlive()
                 || (!machine.isJoining
                         && world.failingRequestsPercent > 0

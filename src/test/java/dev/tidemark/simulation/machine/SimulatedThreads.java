@@ -56,14 +56,14 @@ record SimulatedThreads(Scheduler time, Scheduler.Process process) {
     }
 
     private EventLoop loop() {
-        Scheduler.Lane lane = new Scheduler.Lane(false, process);
+        Scheduler.Lane lane = new Scheduler.Lane(0, process);
         Ticker ticker = partly(Ticker.class, (self, method, arguments) -> time.monotonicNs());
         return partly(EventLoop.class, (self, method, arguments) -> switch (method.getName()) {
             case "inEventLoop" -> time.isIn(lane);
             case "isShuttingDown", "isShutdown" -> false;
             case "ticker" -> ticker;
             case "execute" -> {
-                time.soon(lane, true, (Runnable) arguments[0]);
+                time.soon(lane, (Runnable) arguments[0]);
                 yield null;
             }
             case "schedule", "scheduleAtFixedRate" -> {
@@ -80,10 +80,10 @@ record SimulatedThreads(Scheduler time, Scheduler.Process process) {
     }
 
     private ExecutorService workers(int threads) {
-        Scheduler.Lane lane = new Scheduler.Lane(true, process);
+        Scheduler.Lane lane = new Scheduler.Lane(threads, process);
         return partly(ExecutorService.class, (self, method, arguments) -> switch (method.getName()) {
             case "execute" -> {
-                time.soon(lane, threads == 1, (Runnable) arguments[0]);
+                time.soon(lane, (Runnable) arguments[0]);
                 yield null;
             }
             case "shutdownNow" -> List.of();

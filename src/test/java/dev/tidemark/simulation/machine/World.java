@@ -22,6 +22,7 @@ public final class World {
     public final Dice planDice;
     public final Dice faultDice;
     final Dice machineDice;
+    public final Holds holds;
     public final Scheduler time;
 
     /** The keys of a single server, or those of shard 0 and the cluster's table. */
@@ -83,7 +84,9 @@ public final class World {
         planDice = new Dice(seed, "plan");
         faultDice = new Dice(seed, "faults");
         machineDice = new Dice(seed, "machines");
-        time = new Scheduler(new Dice(seed, "tasks"));
+        holds = new Holds(this);
+        time = new Scheduler(new Dice(seed, "tasks"), holds);
+        time.origins = Boolean.getBoolean("tidemark.tasks") ? this::comment : null;
         redis.delayBy(time::overNetwork);
         time.afterEachTask(this::look);
     }
@@ -125,7 +128,7 @@ public final class World {
 
     public void trace(String line) {
         String timed = time.wallMs() + " " + line;
-        digest = digest * 31 + timed.hashCode();
+        digest = (digest * 31 + timed.hashCode()) * 31 + time.tasks();
         lines.accept(timed);
     }
 
@@ -151,7 +154,7 @@ public final class World {
         time.runUntil(() -> seen[0], msMax);
     }
 
-    /** A hash of the trace, which has each command of Redis, each write to the bucket, and each response to a client. */
+    /** A hash of the trace, which has each command of Redis, each write to the bucket, each hold and each response to a client, and of the number of tasks. */
     public long digest() {
         return digest;
     }
