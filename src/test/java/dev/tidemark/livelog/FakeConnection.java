@@ -21,6 +21,9 @@ final class FakeConnection {
     private boolean open = true;
     private boolean pumping;
 
+    /** Runs the report of a break. */
+    Executor closings = Runnable::run;
+
     FakeConnection(FakeLiveLog log, Runnable onClosed) {
         this.log = log;
         this.onClosed = onClosed;
@@ -144,7 +147,7 @@ final class FakeConnection {
     void broken() {
         if (open) {
             failPending();
-            onClosed.run();
+            closings.execute(onClosed);
         }
     }
 

@@ -160,6 +160,17 @@ public final class FakeLiveLog implements LiveLogReader, LiveLogTrimmer, LiveLog
         }
     }
 
+    /** The users of the present connections learn of a break only once the result has run. Commands fail at once. */
+    public synchronized Runnable holdClosings() {
+        List<Runnable> held = new ArrayList<>();
+        List<FakeConnection> present = List.copyOf(connections);
+        present.forEach(connection -> connection.closings = held::add);
+        return () -> {
+            present.forEach(connection -> connection.closings = Runnable::run);
+            held.forEach(Runnable::run);
+        };
+    }
+
     /** Bytes of closed connections are executed now; nobody gets their replies. Returns how many commands there were. */
     @CanIgnoreReturnValue
     public synchronized int arriveLate() {
@@ -309,6 +320,15 @@ public final class FakeLiveLog implements LiveLogReader, LiveLogTrimmer, LiveLog
         Map<StripeId, FakeKey> copies = new TreeMap<>(FakeLiveLog::byText);
         keys.forEach((stripe, key) -> copies.put(stripe, key.copy()));
         return new Image(copies, new TreeMap<>(seams), new TreeMap<>(registry), new TreeMap<>(texts));
+    }
+
+    /** Another server with the same data and run, and without connections. */
+    public synchronized FakeLiveLog fork() {
+        FakeLiveLog other = new FakeLiveLog();
+        other.restore(image());
+        other.restarts = restarts;
+        other.network = network;
+        return other;
     }
 
     /** Redis restarts with what it held then: connections break. */

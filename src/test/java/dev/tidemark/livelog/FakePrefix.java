@@ -35,6 +35,7 @@ public final class FakePrefix implements LiveLog {
         public String fsync = "always";
         public long maxBytes = 1 << 20;
         public boolean isFull;
+        public boolean wasReplica;
 
         /** True for a Redis that forbids {@code INFO}, and so doesn't report its run. */
         public boolean hidesRun;
@@ -43,7 +44,7 @@ public final class FakePrefix implements LiveLog {
         public boolean losesEnds;
     }
 
-    private final FakeLiveLog redis;
+    private FakeLiveLog redis;
     private final Reported reported;
     /** Null for a single server. */
     private final SimulatedClaim claim;
@@ -81,6 +82,11 @@ public final class FakePrefix implements LiveLog {
         this.vertx = vertx;
     }
 
+    /** Leads new connections to another server. */
+    public void moveTo(FakeLiveLog primary) {
+        redis = primary;
+    }
+
     // ---- the claim
 
     @Override
@@ -109,6 +115,8 @@ public final class FakePrefix implements LiveLog {
     }
 
     private final class Link implements SimulatedClaim.Link {
+        private final FakeLiveLog server = redis;
+
         /** The number of breaks that this connection came after; negative once it is ended. */
         private int breaks = redis.breaks;
 
@@ -117,7 +125,7 @@ public final class FakePrefix implements LiveLog {
 
         @Override
         public boolean isOpen() {
-            return breaks == redis.breaks;
+            return server == redis && breaks == redis.breaks;
         }
 
         @Override
@@ -210,7 +218,7 @@ public final class FakePrefix implements LiveLog {
                 "noeviction",
                 reported.maxBytes,
                 reported.isFull ? reported.maxBytes : 0,
-                false,
+                reported.wasReplica,
                 false,
                 List.of());
     }

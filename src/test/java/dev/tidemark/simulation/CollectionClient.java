@@ -193,7 +193,9 @@ final class CollectionClient {
         for (Position at : due) {
             boolean mayBeGone = stream.mayLack(at) || stream.mayBeGone || stream.kind == StreamKind.EXPIRING;
             world.check(
-                    copied.contains(at) || (mayBeGone && (History.liesIn(notices, at) || !content.gaps.isEmpty())),
+                    copied.contains(at)
+                            || (mayBeGone && (History.liesIn(notices, at) || !content.gaps.isEmpty()))
+                            || stream.maySilentlyLack(at),
                     "%s lacks %s of %s; notices %s, gaps %s",
                     name,
                     at,

@@ -18,10 +18,11 @@ import java.util.Objects;
  * <li>The owner is killed, also within a write or a start; stops in order; hands over; is replaced while it lives; stays down for hours.
  * <li>Its machine loses power, or its disk once the tier knows of the start. The newest entry of the shared queue is damaged, or its index lost.
  * <li>Redis is unreachable, slow or full; connections break, and their commands arrive late or never, also the ends of streams alone.
- * <li>Redis comes back empty or older, while the owner runs or is down. An older state is never from before the owner's machine was started.
+ * <li>Redis comes back whole, empty or older, while the owner runs or is down. An older one admits that it doesn't sync always, and is never from
+ *     before the owner's machine was started. The {@link JoinedFaults} have the other cases.
  * <li>The tier fails all requests or some, or one kind of write. The disk is full, or forces fail. The clock jumps.
  * <li>A node is paused, drained, or cut off from the table or from other nodes. Links break. Segments arrive long after their uploads failed.
- * <li>Redis fails over to a replica that lags, and that no append has waited for.
+ * <li>Redis fails over to a replica that has everything, or to one that lags and that no append has waited for.
  * </ul>
  */
 final class Faults {
@@ -35,6 +36,7 @@ final class Faults {
     private Runnable older;
     private long savedBootId;
     private long redisTroubledUntilMs;
+    private long lastEndMs;
 
     Faults(World world, Plan plan, Site site, Model model) {
         this.world = world;
@@ -143,11 +145,26 @@ final class Faults {
     private void during(String fault, long ms, Runnable begin, Runnable end) {
         world.note(fault);
         site.trouble(ms);
+        lastEndMs = Math.max(lastEndMs, world.time.elapsedMs() + ms);
         begin.run();
         world.time.after(ms, () -> {
             world.trace("over: " + fault);
             end.run();
         });
+    }
+
+    /** Waits until the faults that have begun are over, and calls off the kills within writes. */
+    void awaitEnd() throws IOException {
+        site.processes.forEach(process -> process.machine.killAfterWrites(Integer.MAX_VALUE));
+        site.run(Math.max(0, lastEndMs + 1 - world.time.elapsedMs()));
+    }
+
+    /** Changes the run of Redis, and loses nothing: Redis restarts with its files, or fails over to a replica that has everything. */
+    static void changeRedis(World world, Site site) {
+        world.redisReports.wasReplica = site.plan.hasReplica();
+        world.note(site.plan.hasReplica() ? "Redis fails over to a current replica" : "Redis restarts with its files");
+        world.saveRedis().run();
+        site.trouble(0);
     }
 
     private void redisFault(String fault, long ms, Runnable begin, Runnable end) {
@@ -222,8 +239,10 @@ final class Faults {
         }
     }
 
+    /** Changes Redis, which loses as much as the plan allows. */
     private void loseRedis() {
         if (plan.loss() == Plan.Loss.NOTHING || plan.loss() == Plan.Loss.QUEUE_END) {
+            redisFault("Redis changes", 0, () -> changeRedis(world, site), () -> {});
             return;
         }
         older = savedBootId == site.owner.machine.bootId() ? older : null;

@@ -70,6 +70,7 @@ final class History {
     final Map<String, GroupHistory> groups = new TreeMap<>();
     final GapEnds gapEnds;
     private final World world;
+    private final SilentLosses silentLosses;
     private final Map<Long, Sent> sent;
 
     /** Events up to here outlive Redis. */
@@ -115,7 +116,14 @@ final class History {
     long writableMs;
 
     /** @param sent all events of this name, by number */
-    History(World world, StreamKind kind, StreamId id, Map<Long, Sent> sent, GapEnds gapEnds) {
+    History(
+            World world,
+            StreamKind kind,
+            StreamId id,
+            Map<Long, Sent> sent,
+            GapEnds gapEnds,
+            SilentLosses silentLosses) {
+        this.silentLosses = silentLosses;
         this.gapEnds = gapEnds;
         this.world = world;
         this.kind = kind;
@@ -218,6 +226,9 @@ final class History {
      * @param atStart true if the reader asked for the earliest event, and has got none before this one
      */
     void miss(String reader, Position event, List<Gap> gaps, boolean atStart) {
+        if (!(liesIn(gaps, event) && mayLack(event)) && maySilentlyLack(event)) {
+            return;
+        }
         world.check(
                 liesIn(gaps, event) || (atStart && mayBePruned(event)),
                 "%s of %s lacks %s outside the gaps %s",
@@ -226,6 +237,10 @@ final class History {
                 event,
                 gaps);
         world.check(mayLack(event), "%s of %s lacks %s, which no fault has taken: %s", reader, id, event, gaps);
+    }
+
+    boolean maySilentlyLack(Position event) {
+        return silentLosses.cover(this, events.get(event));
     }
 
     boolean mayLack(Position event) {

@@ -26,6 +26,7 @@ final class Model {
     private final World world;
     private final Plan plan;
     private final Site site;
+    final SilentLosses silentLosses;
     private final Map<Generation, History> histories = new LinkedHashMap<>();
     private final Map<StreamKind, Map<Long, History.Sent>> sent = new TreeMap<>();
     /** For each name, the number of losses before its first creation that had no response. */
@@ -33,6 +34,9 @@ final class Model {
 
     /** The shards that haven't started since the last loss. */
     private final BitSet lostSinceStart = new BitSet();
+
+    /** True once Redis was restored from a backup, whatever the plan. */
+    boolean wasRestored;
 
     private long losses;
     /** Nodes that have seen a loss also doubt an owner that starts and dies soon after it. */
@@ -45,6 +49,7 @@ final class Model {
         this.world = world;
         this.plan = plan;
         this.site = site;
+        silentLosses = new SilentLosses(world, site);
         site.onRestart = this::restart;
     }
 
@@ -78,7 +83,7 @@ final class Model {
     /** Notes the incarnation that a creation has made. */
     History created(StreamKind kind, StreamId id) {
         world.check(creations.containsKey(kind) || hasLostData(), "nobody has created %s", id);
-        History fresh = new History(world, kind, id, sent(kind), new GapEnds(world, id, this::losses));
+        History fresh = new History(world, kind, id, sent(kind), new GapEnds(world, id, this::losses), silentLosses);
         fresh.mayHaveGap = !Long.valueOf(losses()).equals(creations.remove(kind));
         fresh.changedMs = world.time.elapsedMs();
         histories.put(id.generation(), fresh);
@@ -117,7 +122,7 @@ final class Model {
      * mounted, and refuses them until they are deleted once more.
      */
     List<StreamId> withoutFolders() {
-        return plan.loss() != Plan.Loss.NEWEST
+        return plan.loss() != Plan.Loss.NEWEST && !wasRestored
                 ? List.of()
                 : site.shard(0).figures().archive().troubles().all().stream()
                         .filter(trouble -> trouble.file().equals(StreamRecords.FILE))

@@ -4,6 +4,7 @@ import dev.tidemark.archive.shared.QueueOptions;
 import dev.tidemark.server.config.Configuration;
 import dev.tidemark.server.config.ConfigurationLoader;
 import dev.tidemark.shard.ShardOptions;
+import dev.tidemark.simulation.machine.Dice;
 import dev.tidemark.simulation.machine.World;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -80,6 +81,10 @@ record Plan(
         int shards = kind == Kind.CLUSTER ? world.planDice.oneOf(List.of(1, 3, 3, 4)) : 1;
         if (kind == Kind.CLUSTER) {
             settings.put("cluster.shards", Integer.toString(shards));
+            Dice dice = world.dice("safety");
+            if (loss == Loss.NOTHING && dice.oneIn(2)) {
+                settings.put("redis.replicas", "1");
+            }
         }
 
         List<StreamKind> streams = new ArrayList<>(List.of(StreamKind.values()));
@@ -104,6 +109,14 @@ record Plan(
 
     boolean inCluster() {
         return kind == Kind.CLUSTER;
+    }
+
+    boolean hasReplica() {
+        return settings.containsKey("redis.replicas");
+    }
+
+    boolean takesOverUnsafely() {
+        return "true".equals(settings.get("cluster.unsafe_takeover"));
     }
 
     int shards() {
@@ -163,7 +176,7 @@ record Plan(
                 "redis.url",
                 "redis://127.0.0.1:1",
                 "redis.replicas",
-                "0",
+                all.getOrDefault("redis.replicas", "0"),
                 "keepers",
                 "2",
                 "streams.auto_create",

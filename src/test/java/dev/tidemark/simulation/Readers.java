@@ -213,7 +213,11 @@ record Readers(World world, Site site) {
                             : tail.events().get(0).first();
                     for (Position id : due) {
                         world.check(
-                                !tail.complete() || id.isBefore(from) || ids.contains(id) || stream.mayBePruned(id),
+                                !tail.complete()
+                                        || id.isBefore(from)
+                                        || ids.contains(id)
+                                        || stream.mayBePruned(id)
+                                        || stream.maySilentlyLack(id),
                                 "the complete tail of %s lacks %s",
                                 stream.id,
                                 id);

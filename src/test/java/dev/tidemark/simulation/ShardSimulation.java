@@ -39,6 +39,7 @@ final class ShardSimulation {
     private final Site site;
     private final Model model;
     private final Faults faults;
+    private final JoinedFaults joinedFaults;
     private final Writers writers;
     private final Readers readers;
     private final Consumers consumers;
@@ -56,6 +57,7 @@ final class ShardSimulation {
         faults = new Faults(world, plan, site, model);
         writers = new Writers(world, site, model);
         readers = new Readers(world, site);
+        joinedFaults = new JoinedFaults(world, site, faults, new Traffic(model, writers, readers), STEPS);
         consumers = new Consumers(world, site, model);
         sequences = new Sequences(world, site, model);
         operator = new Operator(world, site, model);
@@ -91,6 +93,7 @@ final class ShardSimulation {
             world.holds.onTrouble = site::trouble;
             site.start();
             for (int i = 0; i < STEPS; i++) {
+                joinedFaults.meet(i);
                 step();
                 if (!collections.isEmpty() && world.oneIn(6)) {
                     world.oneOf(collections).use();

@@ -74,6 +74,9 @@ final class Site {
     /** The process that clients connect to; null if they take any. */
     Owner via;
 
+    /** A node that gets all requests, as from clients that take it for the owner of each shard; null if there is none. */
+    Owner misledTo;
+
     /** False if a script chooses all faults. */
     boolean killsStarts = true;
 
@@ -103,7 +106,9 @@ final class Site {
         for (Owner process : processes) {
             for (int number = 0; number < world.prefixes.size() && process.machine.isAlive(); number++) {
                 Shard shard = process.serving(number);
-                if (shard != null && shard != process.shards.get(number) && hasClaim(shard)) {
+                if (shard != null
+                        && (shard != process.shards.get(number) || isBack(process, number))
+                        && hasClaim(shard)) {
                     process.shards.put(number, shard);
                     owners.put(number, process);
                     aimAt(aim);
@@ -115,6 +120,11 @@ final class Site {
                 }
             }
         }
+    }
+
+    /** True if a process still has the server of a shard whose later owner has died. Redis may have forgotten that one. */
+    private boolean isBack(Owner process, int shard) {
+        return ownerOf(shard) != process && !ownerOf(shard).machine.isAlive();
     }
 
     private static boolean hasClaim(Shard shard) {
@@ -157,8 +167,8 @@ final class Site {
     }
 
     Owner any() {
-        if (via != null) {
-            return via;
+        if (via != null || misledTo != null) {
+            return via != null ? via : misledTo;
         }
         List<Owner> running = processes.stream()
                 .filter(one -> one.machine.runs() && one.backend() != null)
@@ -176,7 +186,7 @@ final class Site {
     }
 
     <T> Future<T> send(int shard, String what, Function<Backend, Future<T>> request) {
-        return expect(what, forward(shard, request, HOLD_MS));
+        return expect(what, misledTo == null ? forward(shard, request, HOLD_MS) : deliver(misledTo, request));
     }
 
     private <T> Future<T> forward(int shard, Function<Backend, Future<T>> request, long holdMs) {

@@ -7,12 +7,13 @@ import dev.tidemark.cluster.Probe;
 import dev.tidemark.event.Limits;
 import dev.tidemark.keeper.MemoryPool;
 import dev.tidemark.livelog.ClusterTable;
+import dev.tidemark.livelog.FakeLiveLog;
 import dev.tidemark.livelog.FakePrefix;
 import dev.tidemark.livelog.FakeTable;
 import dev.tidemark.livelog.LiveLog;
 import dev.tidemark.livelog.redis.PrefixOwner;
 import dev.tidemark.livelog.redis.RedisSettings;
-import dev.tidemark.livelog.redis.Replicas;
+import dev.tidemark.livelog.redis.SimulatedReplicas;
 import dev.tidemark.read.ReadPace;
 import dev.tidemark.runtime.CheckedClock;
 import dev.tidemark.runtime.ClientMemory;
@@ -61,6 +62,11 @@ public final class SimulatedMachine implements Machine, Network {
     /** Time by which the clock is ahead of the world's. */
     public long skewMs;
 
+    /** The keys of each shard on the server that this process takes for the primary. */
+    private List<FakeLiveLog> primary;
+
+    private final List<Runnable> moves = new ArrayList<>();
+
     private long writesLeft = Long.MAX_VALUE;
 
     /** @param data the data directory, at a path that no other process has had */
@@ -70,6 +76,7 @@ public final class SimulatedMachine implements Machine, Network {
         this.world = world;
         this.data = data;
         bootId = world.bootId;
+        primary = world.prefixes;
         vertx = newVertx();
         forHeartbeats = newVertx();
         clock = new CheckedClock(new Clock() {
@@ -107,6 +114,12 @@ public final class SimulatedMachine implements Machine, Network {
 
     public void wake() {
         world.time.wake(process);
+    }
+
+    /** Leads new connections to a server with these keys of the shards. */
+    public void usePrimary(List<FakeLiveLog> prefixes) {
+        primary = prefixes;
+        moves.forEach(Runnable::run);
     }
 
     public boolean runs() {
@@ -260,13 +273,15 @@ public final class SimulatedMachine implements Machine, Network {
         int shard = owner.epoch() == 0
                 ? 0
                 : Integer.parseInt(settings.keys().prefix().replaceAll("\\D", ""));
-        return new FakePrefix(
-                world.prefixes.get(shard),
+        FakePrefix prefix = new FakePrefix(
+                primary.get(shard),
                 world.redisReports,
                 owner,
-                new Replicas(settings.safety(), false, clock),
+                SimulatedReplicas.of(settings.safety(), clock),
                 vertx,
                 clock);
+        moves.add(() -> prefix.moveTo(primary.get(shard)));
+        return prefix;
     }
 
     @Override
@@ -286,7 +301,7 @@ public final class SimulatedMachine implements Machine, Network {
 
     @Override
     public ClusterTable table(Vertx on, RedisSettings settings) {
-        return new FakeTable(world.redis, world.time, () -> cutsFromTable > 0);
+        return new FakeTable(() -> primary.get(0), world.time, () -> cutsFromTable > 0);
     }
 
     @Override
