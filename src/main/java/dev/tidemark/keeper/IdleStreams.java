@@ -11,6 +11,7 @@ import dev.tidemark.event.id.StreamName;
 import dev.tidemark.event.settings.StreamSettings;
 import dev.tidemark.event.settings.Units;
 import dev.tidemark.keeper.Idling.State;
+import dev.tidemark.runtime.Points;
 import io.vertx.core.Future;
 import java.lang.ref.Reference;
 import java.lang.ref.ReferenceQueue;
@@ -126,7 +127,7 @@ public final class IdleStreams {
             YoungStreams.Young stored = young.find(name);
             KeeperStream stream = stored == null ? null : idle(stored);
             found.set(stream);
-            return stream == null ? null : new Handle(stream, cleared);
+            return stream == null ? null : Points.weak(new Handle(stream, cleared));
         });
         return found.get();
     }
@@ -189,7 +190,7 @@ public final class IdleStreams {
     void creating(KeeperStream stream) {
         stream.idling = new Idling(this);
         forgetCleared();
-        handles.put(stream.name().value(), new Handle(stream, cleared));
+        handles.put(stream.name().value(), Points.weak(new Handle(stream, cleared)));
     }
 
     synchronized void created(KeeperStream stream) {
@@ -414,7 +415,7 @@ public final class IdleStreams {
             }
             becomeIdle(stream, stored);
             forgetCleared();
-            handles.put(stream.name().value(), new Handle(stream, cleared));
+            handles.put(stream.name().value(), Points.weak(new Handle(stream, cleared)));
             directory.awake.remove(stream.name().value());
             directory.count.rests(stream);
         }

@@ -1,5 +1,7 @@
 package dev.tidemark.runtime;
 
+import java.lang.ref.Reference;
+
 /**
  * The places inside a blocking job at which a simulation may hold the job, so that other tasks overtake it. Put a point where a job reads or
  * writes something that another thread may change. On a server's threads, a point does nothing.
@@ -12,6 +14,9 @@ public final class Points {
 
         /** Returns once no other thread has the lock. */
         void needs(JobLock lock);
+
+        /** Keeps the garbage collector from clearing the reference at a time of its own. */
+        void keep(Reference<?> reference);
     }
 
     private Points() {}
@@ -20,5 +25,13 @@ public final class Points {
         if (Thread.currentThread() instanceof Observer observer) {
             observer.atPoint();
         }
+    }
+
+    /** Takes each weak or soft reference whose clearing changes the work that follows, so that a seed decides when that happens. */
+    public static <R extends Reference<?>> R weak(R reference) {
+        if (Thread.currentThread() instanceof Observer observer) {
+            observer.keep(reference);
+        }
+        return reference;
     }
 }

@@ -100,6 +100,9 @@ final class ShardSimulation {
                 }
                 erasers.stream().filter(one -> world.oneIn(3)).forEach(ErasingClient::use);
                 pause(world.random.nextInt(world.oneIn(3) ? 100 : 5));
+                if (plan.young() && world.oneIn(STEPS / 2)) {
+                    world.collectGarbage();
+                }
             }
             for (History stream : streams()) {
                 if (stream.kind != StreamKind.LARGE && world.oneIn(stream.kind == StreamKind.STRIPED ? 3 : 40)) {

@@ -3,6 +3,7 @@ package dev.tidemark.archive.shared;
 import dev.tidemark.archive.format.ArchiveTotals;
 import dev.tidemark.archive.store.Splice;
 import dev.tidemark.event.id.Generation;
+import dev.tidemark.runtime.Points;
 import java.lang.ref.SoftReference;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -59,7 +60,7 @@ final class OutdatedParts {
                         .add(entry);
             }
         });
-        found = new SoftReference<>(all);
+        found = Points.weak(new SoftReference<>(all));
         return all;
     }
 }

@@ -5,6 +5,7 @@ import dev.tidemark.runtime.Points;
 import io.vertx.core.impl.VertxThread;
 import java.lang.management.ManagementFactory;
 import java.lang.management.ThreadMXBean;
+import java.lang.ref.Reference;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 
@@ -80,6 +81,11 @@ final class JobThread extends VertxThread implements Points.Observer {
     public void needs(JobLock lock) {
         jobs.atPoint(this);
         jobs.free(lock);
+    }
+
+    @Override
+    public void keep(Reference<?> reference) {
+        jobs.garbage.keep(reference);
     }
 
     /** Vert.x interrupts workers when their context closes. A job may finish its step before it notices that. */

@@ -38,6 +38,8 @@ final class Jobs {
         }
     }
 
+    final Garbage garbage = new Garbage();
+
     private final Scheduler time;
     private final Holds holds;
     private final Deque<JobThread> idle = new ArrayDeque<>();
@@ -146,6 +148,10 @@ final class Jobs {
                 }
             }
         }
+    }
+
+    boolean isAnyHeld() {
+        return !busy.isEmpty();
     }
 
     /** Ends the threads that have no job. */

@@ -6,6 +6,7 @@ import dev.tidemark.runtime.JobLock;
 import dev.tidemark.runtime.Points;
 import io.netty.util.internal.InternalThreadLocalMap;
 import io.vertx.core.impl.VertxThread;
+import java.lang.ref.Reference;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -28,6 +29,9 @@ public final class Scheduler implements Clock {
     private static final long FIRST_MS = 1_795_910_400_000L - 40_000;
 
     private static final long STUCK_SECONDS = 300;
+
+    /** The first of 1,000 tasks whose callers are shown. That finds the place at which two runs of a seed part. */
+    private static final long ORIGINS_FROM = Long.getLong("tidemark.task", Long.MIN_VALUE);
 
     /** The threads that end and pause together. */
     static final class Process {
@@ -91,6 +95,11 @@ public final class Scheduler implements Clock {
             }
             jobs.free(lock);
         }
+
+        @Override
+        public void keep(Reference<?> reference) {
+            jobs.garbage.keep(reference);
+        }
     }
 
     private record Task(long dueNs, long number, Lane lane, Runnable work) {}
@@ -109,8 +118,7 @@ public final class Scheduler implements Clock {
     private long numbers;
     private long latestWallMs;
 
-    /** Gets the origin of each task; null if nobody wants that. */
-    Consumer<String> origins;
+    Consumer<String> origins = origin -> {};
 
     Scheduler(Random random, Holds holds) {
         this.random = random;
@@ -227,7 +235,7 @@ public final class Scheduler implements Clock {
     }
 
     void at(long dueNs, Lane lane, Runnable work) {
-        if (origins != null) {
+        if (numbers >= ORIGINS_FROM && numbers < ORIGINS_FROM + 1_000) {
             origins.accept("task " + numbers + " at " + dueNs + " from " + callers());
         }
         tasks.add(new Task(dueNs, numbers++, lane, work));

@@ -86,7 +86,7 @@ public final class World {
         machineDice = new Dice(seed, "machines");
         holds = new Holds(this);
         time = new Scheduler(new Dice(seed, "tasks"), holds);
-        time.origins = Boolean.getBoolean("tidemark.tasks") ? this::comment : null;
+        time.origins = this::comment;
         redis.delayBy(time::overNetwork);
         time.afterEachTask(this::look);
     }
@@ -118,6 +118,14 @@ public final class World {
         prefixes.forEach(prefix -> prefix.restore(new FakeLiveLog().image()));
     }
 
+    /** Does nothing while a job is held, because the compiler decides which of its variables still count. */
+    public void collectGarbage() {
+        if (!time.jobs.isAnyHeld()) {
+            note("the garbage is collected");
+            time.jobs.garbage.collect();
+        }
+    }
+
     public boolean oneIn(int times) {
         return random.oneIn(times);
     }
@@ -127,8 +135,8 @@ public final class World {
     }
 
     public void trace(String line) {
-        String timed = time.wallMs() + " " + line;
-        digest = (digest * 31 + timed.hashCode()) * 31 + time.tasks();
+        String timed = time.wallMs() + " [" + time.tasks() + "] " + line;
+        digest = digest * 31 + timed.hashCode();
         lines.accept(timed);
     }
 
@@ -154,7 +162,7 @@ public final class World {
         time.runUntil(() -> seen[0], msMax);
     }
 
-    /** A hash of the trace, which has each command of Redis, each write to the bucket, each hold and each response to a client, and of the number of tasks. */
+    /** A hash of the trace, which has each command of Redis, each write to the bucket, each hold and each response to a client. Each line has the number of tasks so far. */
     public long digest() {
         return digest;
     }
