@@ -47,6 +47,9 @@ final class ErasingClient {
     /** Most reads of one reader beside an erasure. */
     private static final int READS_MAX = 12;
 
+    /** Looks, 5 s apart, until a node has removed the directory of a shard that it has lost. */
+    private static final int OUSTED_LOOKS = 8;
+
     private final World world;
     private final Site site;
     private final Model model;
@@ -100,6 +103,43 @@ final class ErasingClient {
         }
     }
 
+    /** Gives the stream enough events for a folder of its own. */
+    void grow() {
+        if (!exists) {
+            create();
+        }
+        for (int left = exists ? 3 : 0; left > 0; left--) {
+            append(40);
+        }
+        site.owner.await("a fold", fold());
+    }
+
+    void appendAndFold() {
+        append();
+        var unused = fold();
+    }
+
+    /** Erases an event, and sometimes all older ones. */
+    void erase() {
+        if (!events.isEmpty() && world.oneIn(4)) {
+            eraseOld();
+        } else {
+            eraseOneLater();
+        }
+    }
+
+    /** Doesn't wait for the response. */
+    void eraseOneLater() {
+        List<Position> left = List.copyOf(events.tailMap(triedThrough, false).keySet());
+        if (!left.isEmpty()) {
+            eraseOne(world.oneOf(left));
+        }
+    }
+
+    private Future<?> fold() {
+        return site.send(NAME, "fold " + NAME, backend -> backend.folds().foldNow(NAME));
+    }
+
     private void create() {
         exists = site.owner.await(
                 "a creation",
@@ -107,9 +147,12 @@ final class ErasingClient {
     }
 
     private void append() {
-        List<String> batch = Stream.generate(() -> "<<e" + sent++ + ">>")
-                .limit(world.oneIn(2) ? 1 : 40)
-                .toList();
+        append(world.oneIn(2) ? 1 : 40);
+    }
+
+    private void append(int count) {
+        List<String> batch =
+                Stream.generate(() -> "<<e" + sent++ + ">>").limit(count).toList();
         append(batch, world.random.nextInt(kind.members()));
     }
 
@@ -256,39 +299,54 @@ final class ErasingClient {
                 .onSuccess(tail -> check(due, byId(tail.events()), tail.complete(), isErased));
     }
 
-    /** Waits for the sweep while nothing fails, searches all places, and deletes the stream. */
+    /** Waits for the sweep, and searches all places. A later erasure could make up for what this sweep has missed. */
+    void checkSweep() throws IOException {
+        for (int looks = 0; exists && isSweeping(); looks++) {
+            String trouble = site.shards()
+                    .map(shard -> shard.figures().sweeper().warning())
+                    .collect(Collectors.joining());
+            if (trouble.contains(ArchiveFolder.DAMAGED)) {
+                return;
+            }
+            world.check(looks < 60, "the sweep doesn't end: %s", trouble);
+            site.run(5_000);
+        }
+        // The files of an ousted owner stay for a while.
+        for (int looks = site.processes.size() > 1 ? OUSTED_LOOKS : 0;
+                looks > 0 && !remains().isEmpty();
+                looks--) {
+            site.run(5_000);
+        }
+        Map<Position, String> left = remains();
+        world.check(left.isEmpty(), "erased events are still there: %s", left);
+        world.count("checked sweeps");
+        read();
+    }
+
+    /** The erased events whose payloads are left, each with a place. */
+    private Map<Position, String> remains() throws IOException {
+        Map<Position, String> left = new TreeMap<>(events);
+        left.keySet().removeIf(erasedNow().negate());
+        Map<String, String> places = left.isEmpty() ? Map.of() : Remains.in(world, site);
+        left.values().retainAll(places.keySet());
+        left.replaceAll((id, text) -> places.get(text));
+        return left;
+    }
+
+    /** Erases once more while nothing fails, checks the sweep, and deletes the stream. */
     void end() throws IOException {
         create();
         if (!events.isEmpty()) {
             // Nothing follows this event, so no later fold helps its sweep.
             site.owner.await("an erasure", eraseOne(events.lastKey()));
         }
-        for (int looks = 0; isSweeping(); looks++) {
-            String trouble = site.shards()
-                    .map(shard -> shard.figures().sweeper().warning())
-                    .collect(Collectors.joining());
-            if (trouble.contains(ArchiveFolder.DAMAGED)) {
-                break;
-            }
-            world.check(looks < 60, "the sweep doesn't end: %s", trouble);
-            site.run(5_000);
-        }
-        if (!isSweeping()) {
-            // The files of an ousted owner stay a little longer than the calm has lasted.
-            site.run(site.processes.size() > 1 ? 5_000 : 0);
-            Map<String, String> left = Remains.in(world, site);
-            Predicate<Position> isErased = erasedNow();
-            events.forEach((id, text) -> world.check(
-                    !isErased.test(id) || !left.containsKey(text), "%s is still in %s", id, left.get(text)));
-        }
+        checkSweep();
         world.check(site.owner.await("a read", read()), "%s can't be read", NAME);
         var audit = audit();
         if (audit.succeeded() && audit.result().mismatches() > 0 && model.hasLostData()) {
             // A loss is a mismatch until an event of the same member follows it into the archive.
             IntStream.range(0, kind.members()).forEach(member -> append(List.of("<<e" + sent++ + ">>"), member));
-            site.owner.await(
-                    "a fold",
-                    site.send(NAME, "fold " + NAME, backend -> backend.folds().foldNow(NAME)));
+            site.owner.await("a fold", fold());
             audit = audit();
         }
         world.check(audit.succeeded() && audit.result().mismatches() == 0, "the audit finds %s", audit);
@@ -307,11 +365,15 @@ final class ErasingClient {
         return site.call("audit " + NAME, backend -> backend.reads().audit(NAME));
     }
 
+    /** Also true if that can't be told now. */
     private boolean isSweeping() {
-        Seam.Erased state = site.call("seam " + NAME, backend -> backend.reads().seam(NAME))
-                .result()
-                .erased();
-        return state != null && state.isSweeping();
+        Future<Seam> seam = site.call("seam " + NAME, backend -> backend.reads().seam(NAME));
+        if (seam.cause() instanceof Problem problem && problem.kind() == Problem.Kind.NOT_FOUND) {
+            world.check(model.hasLostData(), "%s is gone", NAME);
+            return false;
+        }
+        return !seam.succeeded()
+                || (seam.result().erased() != null && seam.result().erased().isSweeping());
     }
 
     private record EventsOnly(Consumer<List<Slice>> taker) implements Subscriber {

@@ -68,12 +68,14 @@ record Plan(
             settings.put("memory.idle_after", "1s");
         }
         // A Redis that is older than the tombstones brings deleted streams back.
-        if (!defaultLags && loss != Loss.NEWEST) {
+        if (loss != Loss.NEWEST
+                && loss != Loss.QUEUE_END
+                && (!defaultLags || world.dice("erasures").oneIn(2))) {
             settings.put("erase_within", "1m");
         }
         if (kind != Kind.SERVER) {
             settings.put("tier.url", "file:///simulated");
-            settings.put("tier.local_max_age", world.planDice.oneIn(3) ? "1h" : "none");
+            settings.put("tier.local_max_age", world.planDice.oneIn(2) ? "1h" : "none");
         }
         if (kind == Kind.SERVER_WITH_TIER) {
             settings.put("tier.required", Boolean.toString(world.planDice.oneIn(2)));

@@ -47,6 +47,7 @@ final class ShardSimulation {
     private final Operator operator;
     private final List<CollectionClient> collections;
     private final List<ErasingClient> erasers;
+    private final Races races;
     private final Map<StreamId, Follower> followers = new HashMap<>();
 
     ShardSimulation(World world, Path work) {
@@ -80,6 +81,7 @@ final class ShardSimulation {
                         && (plan.loss() == Plan.Loss.NOTHING || world.planDice.oneIn(3)))
                 .map(kind -> new ErasingClient(world, site, model, kind))
                 .toList();
+        races = new Races(world, site, faults, new Traffic(model, writers, readers), erasers);
     }
 
     /** @throws AssertionError if the shard breaks a promise */
@@ -100,6 +102,8 @@ final class ShardSimulation {
                 }
                 erasers.stream().filter(one -> world.oneIn(3)).forEach(ErasingClient::use);
                 pause(world.random.nextInt(world.oneIn(3) ? 100 : 5));
+                races.oneIn(STEPS / 4);
+                pause(0);
                 if (plan.young() && world.oneIn(STEPS / 2)) {
                     world.collectGarbage();
                 }

@@ -1,6 +1,5 @@
 package dev.tidemark.simulation.machine;
 
-import java.util.Set;
 import java.util.function.LongConsumer;
 
 /**
@@ -12,19 +11,24 @@ public final class Holds {
     /** A job that is held for longer may make requests fail. */
     private static final long HARMLESS_NS = 300_000_000;
 
-    /** Catches one job of some kinds, and holds it until {@link #open}, or for 3 s. */
+    /** Catches one job of a kind, and holds it until {@link #open}, or for 3 s. */
     public final class Trap {
-        private final Set<JobKind> kinds;
+        private final JobKind kind;
         private int pointsLeft;
         private LongConsumer goOn;
+        private Scheduler.Process process;
 
-        private Trap(Set<JobKind> kinds, int points) {
-            this.kinds = kinds;
+        private Trap(JobKind kind, int points) {
+            this.kind = kind;
             pointsLeft = points;
         }
 
         public boolean hasCaught() {
             return goOn != null;
+        }
+
+        public boolean isIn(SimulatedMachine machine) {
+            return process == machine.process;
         }
 
         /** Lets the job go on, or gives up waiting for one. */
@@ -54,9 +58,9 @@ public final class Holds {
         dice = world.dice("holds");
     }
 
-    /** Sets the one trap, which lets so many points of these jobs pass. */
-    public Trap trap(Set<JobKind> kinds, int points) {
-        trap = new Trap(kinds, points);
+    /** Sets the one trap, which lets so many points of such jobs pass. */
+    public Trap trap(JobKind kind, int points) {
+        trap = new Trap(kind, points);
         return trap;
     }
 
@@ -70,7 +74,7 @@ public final class Holds {
      * @param goOn lets the job go on after so many nanoseconds; the earliest call counts
      */
     boolean holds(JobThread thread, LongConsumer goOn) {
-        boolean isCaught = trap != null && trap.kinds.contains(JobKind.ofThisThread()) && trap.pointsLeft-- <= 0;
+        boolean isCaught = trap != null && trap.kind == JobKind.ofThisThread() && trap.pointsLeft-- <= 0;
         boolean byChance = trap == null && oneJobIn > 0 && dice.oneIn(8);
         if (!(isCaught || byChance) || thread.hasMonitor()) {
             return false;
@@ -86,6 +90,7 @@ public final class Holds {
         goOn.accept(ns);
         if (isCaught) {
             trap.goOn = goOn;
+            trap.process = thread.job.lane.process;
             trap = null;
         }
         return true;

@@ -47,7 +47,7 @@ public final class SimulatedMachine implements Machine, Network {
     private final Random random;
     private final SimulatedDisk disk;
     private final List<Archive> archives = new ArrayList<>();
-    private final Scheduler.Process process = new Scheduler.Process();
+    final Scheduler.Process process = new Scheduler.Process();
 
     private final boolean isSmall;
 
