@@ -28,6 +28,7 @@ import java.util.Arrays;
 import java.util.Collections;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.function.BiFunction;
 import org.jspecify.annotations.Nullable;
 
@@ -209,9 +210,11 @@ final class StreamWriter {
         // A cursor names a generation, which no new stream has.
         return end == null || (end.isStart() && end.generation() == null)
                 ? streams.findOrCreate(request.stream(), request.lifetimes())
-                : Future.failedFuture(new Problem(
-                        Problem.Kind.PRECONDITION_FAILED,
-                        "there is no stream '" + request.stream().value() + "'; nothing was stored"));
+                : Future.failedFuture(Objects.requireNonNullElseGet(
+                        streams.doubtOfOwner(),
+                        () -> new Problem(
+                                Problem.Kind.PRECONDITION_FAILED,
+                                "there is no stream '" + request.stream().value() + "'; nothing was stored")));
     }
 
     private Future<Appends.Appended> hand(

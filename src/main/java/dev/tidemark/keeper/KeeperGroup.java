@@ -10,6 +10,7 @@ import dev.tidemark.event.chunk.Slice;
 import dev.tidemark.event.id.Gap;
 import dev.tidemark.event.id.Position;
 import dev.tidemark.keeper.append.PendingAppend;
+import dev.tidemark.keeper.append.Refusals;
 import dev.tidemark.keeper.stripe.AdoptedStripe;
 import dev.tidemark.keeper.stripe.StripeOwner;
 import dev.tidemark.livelog.StripeAppender;
@@ -146,7 +147,11 @@ public final class KeeperGroup implements Keepers, Appends, SealedChunks, Stripe
         }
         owner(stream, stripe)
                 .execute(keeper -> keeper.stripe((KeeperStream) stream, stripe).append(append));
-        return promise.future();
+        return request == null && expectedEnd == null
+                ? promise.future()
+                : promise.future()
+                        .recover(failure -> Future.failedFuture(
+                                stream.isOurs() ? failure : Refusals.ofOusted(failure, request != null)));
     }
 
     /** Opens an adopted stream, which may be new because its key was written anew, and calls its owner. */

@@ -151,7 +151,7 @@ class ScriptedClient {
         return appending(stream, type, body, producer, member, null);
     }
 
-    private Function<Backend, Future<AppendResult>> appending(
+    Function<Backend, Future<AppendResult>> appending(
             String stream, String type, String body, ProducerHeaders producer, int member, ExpectedEnd expected) {
         AppendRequest append = new AppendRequest(
                 new StreamName(stream),

@@ -5,9 +5,12 @@ import dev.tidemark.event.id.Problem;
 import dev.tidemark.event.id.Problem.Kind;
 import dev.tidemark.event.id.Problem.Stored;
 import dev.tidemark.livelog.LiveLogException;
+import java.util.Set;
 
 /** The answers to appends that aren't stored, in words for people and in fields for programs: {@code stored}, {@code expected_seq}, … */
 public final class Refusals {
+    private static final Set<Kind> OF_THE_END = Set.of(Kind.PRECONDITION_FAILED, Kind.SEQ_GAP, Kind.SEQ_EXPIRED);
+
     private Refusals() {}
 
     // ---- by the live log ----
@@ -39,6 +42,19 @@ public final class Refusals {
                 ? refused(refusal)
                 : Problem.unavailable(Stored.NO, "the stream can't be opened: " + cause.getMessage())
                         .causedBy(cause);
+    }
+
+    /**
+     * The response of an owner that may have lost its shard. A successor may have later events, so a refusal that names the stream's end or a
+     * producer's next number could be wrong.
+     *
+     * @param isRepeatable true if a successor may have stored another try of the request
+     */
+    public static Throwable ofOusted(Throwable failure, boolean isRepeatable) {
+        return failure instanceof Problem problem && OF_THE_END.contains(problem.kind())
+                ? Problem.unavailable(
+                        isRepeatable ? Stored.UNKNOWN : Stored.NO, "the shard may have another owner by now; try again")
+                : failure;
     }
 
     // ---- by the rules for producers ----

@@ -1,0 +1,94 @@
+package dev.tidemark.simulation;
+
+import static dev.tidemark.simulation.Plan.Kind.CLUSTER;
+import static dev.tidemark.simulation.ShardScene.FOLDERS;
+import static dev.tidemark.simulation.ShardScene.play;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import dev.tidemark.backend.Backend;
+import dev.tidemark.event.ExpectedEnd;
+import dev.tidemark.event.id.Position;
+import dev.tidemark.event.id.Problem;
+import dev.tidemark.ingest.AppendRequest;
+import dev.tidemark.ingest.AppendResult;
+import dev.tidemark.ingest.ProducerHeaders;
+import dev.tidemark.livelog.FakeLiveLog;
+import io.vertx.core.Future;
+import java.util.List;
+import java.util.function.Function;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.Arguments;
+import org.junit.jupiter.params.provider.MethodSource;
+
+/** Orders of steps that the {@link JoinedFaults} and the model {@code Succession.pml} have found. */
+class WokenOwnerTest {
+    private static Function<Backend, Future<AppendResult>> numbered(ShardScene s, int seq) {
+        return s.appending("s", "application/json", "1", new ProducerHeaders("p", "0", Integer.toString(seq), null));
+    }
+
+    @Test
+    void anOustedOwnerRefusesNoAppendForGoodThatItsSuccessorWouldTake() throws Exception {
+        play(CLUSTER, FOLDERS, s -> {
+            s.append("s", "one");
+            s.call(numbered(s, 0));
+            Owner old = s.site.owner;
+            old.machine.pause();
+            var unused = s.world.redis.holdClosings();
+            Owner successor = s.site.add();
+            s.runUntil("the new node has the shard", () -> s.site.owner == successor && s.site.isServed());
+            Position last = s.call(numbered(s, 1)).ids().get(0).position();
+
+            ExpectedEnd end = new ExpectedEnd(s.kept("s").id().generation(), last);
+            ExpectedEnd ofNew = new ExpectedEnd(null, s.append("new", "one"));
+            List<Future<AppendResult>> appends = List.of(
+                    old.send(numbered(s, 2)),
+                    old.send(s.appending("s", "application/json", "2", ProducerHeaders.NONE, AppendRequest.WHOLE, end)),
+                    old.send(s.appending(
+                            "new", "application/json", "3", ProducerHeaders.NONE, AppendRequest.WHOLE, ofNew)));
+            FakeLiveLog unreachable = s.world.redis.fork();
+            unreachable.away();
+            old.machine.usePrimary(List.of(unreachable));
+            old.machine.wake();
+            for (Future<AppendResult> append : appends) {
+                old.await("an append", append);
+                assertEquals(Problem.Kind.UNAVAILABLE, ((Problem) append.cause()).kind(), append::toString);
+            }
+        });
+    }
+
+    @ParameterizedTest
+    @MethodSource("stepsOfAStart")
+    void aLossOfRedisDuringAStartIsReported(String settings, boolean isInterim, int writes) throws Exception {
+        play(CLUSTER, settings, s -> {
+            s.archive("s", "one");
+            s.run(10_000);
+            Position lost = s.append("s", "two");
+            s.kill();
+            s.world.failingRequestsPercent = isInterim ? 100 : 0;
+            s.site.add();
+            s.world.runUntil("confirm", 10_000);
+            for (int i = 0; i < writes; i++) {
+                s.world.runUntil("", 100);
+            }
+            boolean hasStarted = s.site.isServed();
+            s.emptyRedis();
+            s.world.failingRequestsPercent = 0;
+            s.run(15_000);
+            s.append("s", "three");
+            ScriptedClient.Read read = s.read("s");
+            assertTrue(
+                    read.events().contains("two") || History.liesIn(read.gaps(), lost), () -> hasStarted + " " + read);
+        });
+    }
+
+    static Stream<Arguments> stepsOfAStart() {
+        return Stream.of(FOLDERS, ShardScene.YOUNG)
+                .flatMap(settings -> Stream.of(true, false)
+                        .flatMap(isInterim -> IntStream.of(0, 3, 6, 9, 12, 15, 20)
+                                .mapToObj(writes -> Arguments.of(settings, isInterim, writes))));
+    }
+}
