@@ -27,7 +27,7 @@ import java.util.stream.Stream;
  * the order of all tasks. The {@link Model} checks each response. In the end all faults heal, everything is read, and everything is deleted.
  * A single server that has lost nothing then gets a {@link SpoiledFile}. Some clusters are restored from a backup.
  *
- * <p>One thread shows no data races, and the fake Redis runs no Lua. There are no ports, and no adopted streams.
+ * <p>{@link Races} let requests and faults overtake jobs, but only at their points, so no data race shows. The fake Redis runs no Lua. There are no ports, and no adopted streams.
  */
 final class ShardSimulation {
     private static final int STEPS = 110;

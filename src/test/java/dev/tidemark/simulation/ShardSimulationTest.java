@@ -7,17 +7,33 @@ import static org.junit.jupiter.api.Assertions.fail;
 
 import dev.tidemark.archive.Archive;
 import dev.tidemark.support.Seed;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
+import java.util.TreeMap;
 import java.util.TreeSet;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.function.Executable;
+import org.junit.jupiter.api.io.TempDir;
 
-/** {@code -Dtidemark.seeds=N} runs more seeds. {@code -Dtidemark.seed=N -Dtidemark.trace=true} shows one. */
+/** {@code -Dtidemark.seeds=N} runs more seeds, and {@code -Dtidemark.traces=N} compares more traces. {@code -Dtidemark.seed=N -Dtidemark.trace=true} shows one. */
 class ShardSimulationTest {
     private static final int SEEDS = 20;
+
+    /** Both tests use the first seeds. */
+    private static final Map<Long, Seeds.Result> RESULTS = new HashMap<>();
+
+    private static Seeds.Result run(long seed) throws Exception {
+        if (!RESULTS.containsKey(seed)) {
+            RESULTS.put(seed, Seeds.run(seed));
+        }
+        return RESULTS.get(seed);
+    }
 
     @Test
     void theShardKeepsItsPromises() throws Exception {
@@ -28,6 +44,15 @@ class ShardSimulationTest {
                 "a start of CLUSTER",
                 "a start of an interim owner",
                 "a hand-over",
+                "races in sweeps",
+                "races in compactions",
+                "races in moves",
+                "races in prunings",
+                "races in uploads",
+                "races in folds",
+                "races in reads",
+                "checked sweeps",
+                "the garbage is collected",
                 "a node is paused",
                 "links",
                 "stores",
@@ -54,37 +79,50 @@ class ShardSimulationTest {
                 "postponed jobs",
                 "gaps that were read again",
                 "gaps: LOST"));
+        Map<String, Long> counts = new TreeMap<>();
         List<Executable> failures = new ArrayList<>();
         for (long seed : seeds) {
-            Seeds.Result result = Seeds.run(seed);
+            Seeds.Result result = run(seed);
             System.out.println(result);
             if (result.failure() != null) {
                 failures.add(() -> fail("-Dtidemark.seed=" + seed + ": " + result.failure(), result.failure()));
             }
-            unmet.removeAll(result.counts().keySet());
+            result.counts().forEach((what, count) -> counts.merge(what, count, Long::sum));
         }
+        System.out.println(counts);
+        unmet.removeAll(counts.keySet());
         assertAll(failures);
         assertTrue(seeds.length < SEEDS || unmet.isEmpty(), "no seed has met " + unmet);
     }
 
-    /** Seed 3 has three nodes. */
+    /** The other JVM takes the seeds in reverse order, and collects its garbage at other times. Seed 3 has three nodes. */
     @Test
-    void aSeedGivesTheSameTraceInAnotherJvm() throws Exception {
+    void aSeedGivesTheSameTraceInAnotherJvm(@TempDir Path work) throws Exception {
+        List<Long> seeds =
+                Seed.range(Integer.getInteger("tidemark.traces", 4)).boxed().toList();
         List<String> command = new ArrayList<>(List.of(
                 Path.of(System.getProperty("java.home"), "bin", "java").toString(),
                 "-XX:TieredStopAtLevel=1",
-                "-XX:+UseSerialGC"));
+                "-XX:+UseSerialGC",
+                "-Xmn32m"));
         command.addAll(List.of(Archive.JVM_FLAGS.split(" ")));
-        command.addAll(List.of("-cp", System.getProperty("java.class.path"), Seeds.class.getName(), "3", "0"));
-        Process other = new ProcessBuilder(command).redirectErrorStream(true).start();
+        command.addAll(List.of("-cp", System.getProperty("java.class.path"), Seeds.class.getName()));
+        seeds.stream().sorted(Comparator.reverseOrder()).forEach(seed -> command.add(seed.toString()));
+        Path output = work.resolve("output");
+        Process other = new ProcessBuilder(command)
+                .redirectErrorStream(true)
+                .redirectOutput(output.toFile())
+                .start();
         try {
-            List<String> here = List.of(Seeds.run(0).toString(), Seeds.run(3).toString());
+            List<String> here = new ArrayList<>();
+            for (long seed : seeds) {
+                here.add(0, run(seed).toString());
+            }
+            other.waitFor();
             assertEquals(
                     here,
-                    other.inputReader()
-                            .lines()
+                    Files.readAllLines(output).stream()
                             .filter(line -> line.startsWith("seed "))
-                            .sorted()
                             .toList());
         } finally {
             other.destroyForcibly();
