@@ -3044,6 +3044,9 @@ components:
           type: [boolean, 'null']
         fold_lag_ms: {type: [integer, 'null'], format: int64}
         tier_lag_ms: {type: [integer, 'null'], format: int64}
+        waits_for:
+          description: The thing without which the shard takes no appends, in words. Null if it waits for nothing.
+          type: [string, 'null']
     HealthStatus:
       type: string
       enum: [ok, warning, failing]

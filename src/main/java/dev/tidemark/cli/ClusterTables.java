@@ -57,7 +57,8 @@ record ClusterTables(JsonObject status) {
         return List.of(
                 shard.getInteger("shard").toString(),
                 Objects.toString(shard.getString("owner"), "-")
-                        + (Boolean.TRUE.equals(shard.getBoolean("interim")) ? " (interim)" : ""),
+                        + (Boolean.TRUE.equals(shard.getBoolean("interim")) ? " (interim)" : "")
+                        + (shard.getString("waits_for") == null ? "" : " (waiting)"),
                 seconds(shard.getLong("fold_lag_ms")),
                 seconds(shard.getLong("tier_lag_ms")));
     }

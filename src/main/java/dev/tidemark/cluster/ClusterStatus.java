@@ -10,6 +10,8 @@ import java.util.Comparator;
 import java.util.IntSummaryStatistics;
 import java.util.List;
 import java.util.Objects;
+import java.util.TreeMap;
+import java.util.function.IntFunction;
 import java.util.function.IntPredicate;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
@@ -94,6 +96,26 @@ final class ClusterStatus {
         return lags != null && lags.isInterim();
     }
 
+    /** See {@link NodeLine#awaited}. */
+    private String awaited(int shard) {
+        return first(nodes.stream()
+                .filter(node -> !node.isGone())
+                .map(node -> node.line().awaited(shard, owner(shard) != null))
+                .toArray(String[]::new));
+    }
+
+    /** Names the shards that wait, and the reasons; empty if none waits. */
+    static String waiting(int shards, IntFunction<String> awaited) {
+        return IntStream.range(0, shards)
+                .boxed()
+                .collect(Collectors.groupingBy(awaited::apply, TreeMap::new, Collectors.toList()))
+                .entrySet()
+                .stream()
+                .filter(same -> !same.getKey().isEmpty())
+                .map(same -> "the shards " + same.getValue() + " wait for " + same.getKey())
+                .collect(Collectors.joining("; "));
+    }
+
     private List<Integer> shards(IntPredicate which) {
         return IntStream.range(0, view.shards()).filter(which).boxed().toList();
     }
@@ -125,6 +147,7 @@ final class ClusterStatus {
         List<Integer> interim = shards(this::isInterim);
         return first(
                 redisTrouble(),
+                waiting(view.shards(), this::awaited),
                 unserved.isEmpty() ? "" : "no node serves the shards " + unserved,
                 interim.isEmpty() ? "" : "the shards " + interim + " have interim owners, which fetch their archives",
                 first(nodes.stream().map(this::leaving).toArray(String[]::new)),
@@ -256,10 +279,17 @@ final class ClusterStatus {
         NodeStatus owner = owner(shard);
         Health.Lags lags = lags(shard);
         return JsonObject.of(
-                "shard", shard,
-                "owner", owner == null ? null : label(owner),
-                "interim", lags == null ? null : lags.isInterim(),
-                "fold_lag_ms", lags == null ? null : lags.foldMs(),
-                "tier_lag_ms", lags == null || lags.isInterim() ? null : lags.tierMs());
+                "shard",
+                shard,
+                "owner",
+                owner == null ? null : label(owner),
+                "interim",
+                lags == null ? null : lags.isInterim(),
+                "fold_lag_ms",
+                lags == null ? null : lags.foldMs(),
+                "tier_lag_ms",
+                lags == null || lags.isInterim() ? null : lags.tierMs(),
+                "waits_for",
+                awaited(shard).isEmpty() ? null : awaited(shard));
     }
 }

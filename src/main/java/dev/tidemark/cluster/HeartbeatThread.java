@@ -30,6 +30,15 @@ public record HeartbeatThread(Vertx vertx, Vertx main, EventLoop loop, Probe pro
         return ((VertxInternal) vertx).createEventLoopContext();
     }
 
+    /** The probe for callers on the main instance. */
+    public Probe probeForShards() {
+        return url -> {
+            Promise<Boolean> refuses = CallerContext.of(main).promise();
+            loop.post(() -> Future.succeededFuture(url).compose(probe::refuses).onComplete(refuses));
+            return refuses.future();
+        };
+    }
+
     /** A host that can be called on this thread. It works on an event loop of the main instance, and answers here. */
     public ShardHost calling(ShardHost host) {
         Context there = newContext(main);
@@ -90,6 +99,11 @@ public record HeartbeatThread(Vertx vertx, Vertx main, EventLoop loop, Probe pro
             @Override
             public boolean isReplaced(int shard) {
                 return host.isReplaced(shard);
+            }
+
+            @Override
+            public boolean waitsForTier(int shard) {
+                return host.waitsForTier(shard);
             }
 
             @Override

@@ -25,10 +25,15 @@ public final class HostedShard {
     private volatile @Nullable Shard running;
 
     public HostedShard(Machine machine, ShardOptions options, long epoch) {
+        this(machine, options, epoch, Probe.NONE);
+    }
+
+    /** @param probe completes on the caller's context */
+    HostedShard(Machine machine, ShardOptions options, long epoch, Probe probe) {
         this.machine = machine;
         this.options = options;
         steps = new StartSteps(machine.vertx());
-        takeOver = new TakeOver(machine, options, epoch, steps);
+        takeOver = new TakeOver(machine, options, epoch, steps, probe::refuses);
     }
 
     /** Does all of the start that others don't see. Neither start nor stop may begin before this has ended. */
@@ -46,10 +51,16 @@ public final class HostedShard {
         return takeOver.claimTier();
     }
 
+    /** See {@link TakeOver#waitsForTier}. */
+    boolean waitsForTier() {
+        return takeOver.waitsForTier();
+    }
+
     /** See {@link ShardHost#start}. */
     public Future<Void> start(boolean doubted, FormatGate formats) {
         return steps.start(() -> lock().compose(data -> takeOver.open(data, doubted, formats))
                 .compose(state -> Shard.start(machine, options, state, steps))
+                .compose(shard -> takeOver.finish().map(shard))
                 .map(shard -> {
                     running = shard;
                     shard.beginWork();

@@ -91,11 +91,20 @@ final class HostedShards {
         return shards.values().stream().allMatch(hosted -> hosted.stage == Stage.SERVING);
     }
 
-    /** Number of servers that start and aren't stuck. */
+    /** Number of servers that start, and neither are stuck nor wait for the tier. */
     long starting() {
-        return shards.values().stream()
+        return shards.entrySet().stream()
+                .filter(shard -> !host.waitsForTier(shard.getKey()))
+                .map(Map.Entry::getValue)
                 .filter(hosted -> hosted.stage == Stage.STARTING && nowMs() - hosted.sinceMs < ShardHost.STUCK_MS)
                 .count();
+    }
+
+    /** See {@link ShardHost#waitsForTier}; each shard with the epoch of its last start here. */
+    SortedMap<Integer, Long> waiting() {
+        SortedMap<Integer, Long> waiting = new TreeMap<>(startedEpochs);
+        waiting.keySet().removeIf(shard -> !host.waitsForTier(shard));
+        return waiting;
     }
 
     boolean failedLately() {

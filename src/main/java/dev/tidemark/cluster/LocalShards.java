@@ -47,6 +47,8 @@ public final class LocalShards implements ShardHost {
 
     private static final long PREPARED_MS_MAX = 60_000;
     private static final long FETCH_AGAIN_MS = 1_000;
+    /** Time for which a start that has failed for want of the tier still counts as waiting. The next one has begun to wait by then. */
+    private static final long WAITING_MS = 5_000;
     /** Time for the last folds and uploads if earlier steps have used up {@code shutdown_timeout}. */
     private static final long LAST_FOLD_MS_MIN = 1_000;
 
@@ -84,6 +86,11 @@ public final class LocalShards implements ShardHost {
     private volatile @Nullable Joined cluster;
 
     private record Joined(SpreadPorts ports, Reads reads) {}
+
+    /** The last time at which a start of each shard has failed for want of the tier. Any thread reads. */
+    private final Map<Integer, Long> gaveUpNs = new ConcurrentHashMap<>();
+
+    private volatile Probe probe = Probe.NONE;
 
     /** The last stop of each shard's server, maybe still under way. */
     private final Map<Integer, Future<Void>> stops = new ConcurrentHashMap<>();
@@ -125,7 +132,7 @@ public final class LocalShards implements ShardHost {
         Deployed(ShardOptions options, long epoch) {
             this.epoch = epoch;
             data = options.data();
-            server = new HostedShard(machine, options, epoch);
+            server = new HostedShard(machine, options, epoch, probe);
         }
 
         /** Calls the server inside its deployment. The answer comes on the caller's context. */
@@ -152,6 +159,11 @@ public final class LocalShards implements ShardHost {
     /** Lets the shards take calls, and call the others. Comes before any shard starts. */
     public void join(SpreadPorts all, Reads reads) {
         cluster = new Joined(all, reads);
+    }
+
+    /** Lets a start find out that the last owner's process has ended. Comes before any shard starts. */
+    public void probeWith(Probe onCallersContext) {
+        probe = onCallersContext;
     }
 
     /** The members of spread streams in a shard; null unless it is served here. Any thread. */
@@ -310,7 +322,10 @@ public final class LocalShards implements ShardHost {
                 .transform(ended -> vertx.deployVerticle(shard))
                 .compose(deployed -> unlessStuck(shard, shard.call(server -> server.start(doubted, formats))))
                 .andThen((ready, failure) -> {
-                    if (failure == null) {
+                    if (failure != null && shard.server.waitsForTier()) {
+                        gaveUpNs.put(number, clock.monotonicNs());
+                    } else if (failure == null) {
+                        gaveUpNs.remove(number);
                         serve(number, shard.server);
                         directories.removeOthers(shard.data).onComplete(removed -> prepareSuccessor(number, shard));
                         LOG.info(
@@ -350,6 +365,14 @@ public final class LocalShards implements ShardHost {
     @Override
     public boolean isFenced(int number) {
         return server(number).shard().isFenced();
+    }
+
+    @Override
+    public boolean waitsForTier(int number) {
+        Deployed shard = shards.get(number);
+        Long failedNs = gaveUpNs.get(number);
+        return (shard != null && shard.server.waitsForTier())
+                || (failedNs != null && clock.monotonicNs() - failedNs < TimeUnit.MILLISECONDS.toNanos(WAITING_MS));
     }
 
     @Override

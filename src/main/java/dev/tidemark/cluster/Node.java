@@ -271,7 +271,8 @@ public final class Node implements ShardMap {
                 clientUrl,
                 phase(),
                 true,
-                Math.min(options.deadAfterMs(), NodeLine.SILENCE_MS_MAX));
+                Math.min(options.deadAfterMs(), NodeLine.SILENCE_MS_MAX),
+                hosted.waiting());
     }
 
     private NodeLine.Phase phase() {
@@ -571,6 +572,11 @@ public final class Node implements ShardMap {
     @Override
     public @Nullable String url(int shard) {
         return picture.url(shard);
+    }
+
+    @Override
+    public String awaited(int shard) {
+        return picture.awaited().getOrDefault(shard, "");
     }
 
     @Override

@@ -109,7 +109,7 @@ public final class NodeHealth implements Health {
             status = away.size() == node.shards() ? Status.FAILING : Status.WARNING;
             detail += "; no node that it reaches serves " + away;
         }
-        for (String warning : List.of(trouble.get(), node.fitness.warning())) {
+        for (String warning : List.of(waiting(), trouble.get(), node.fitness.warning())) {
             if (!warning.isEmpty()) {
                 status = status == Status.OK ? Status.WARNING : status;
                 detail += "; " + warning;
@@ -119,6 +119,10 @@ public final class NodeHealth implements Health {
         Check now = new Check("cluster", status, detail, before.status() == status ? before.sinceMs() : clock.wallMs());
         cluster = now;
         return now;
+    }
+
+    private String waiting() {
+        return ClusterStatus.waiting(node.shards(), node::awaited);
     }
 
     private List<Integer> away() {

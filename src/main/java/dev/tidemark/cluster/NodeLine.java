@@ -24,8 +24,8 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>Then follow {@code unfit} if {@link Fitness} says so, {@code format=N} for the newest stored format that the node reads (1 if it is missing),
  * {@code doubts=0:3,4:1} for the shards of {@link Doubts}, {@code clients=URL} for its address for clients, {@code phase=DRAINING} unless its {@link Phase} is the usual one,
- * {@code parts=1} if it takes requests that appends share, and {@code silence=500} if its leases are shorter than the longest. Later versions may
- * add fields at the end.
+ * {@code parts=1} if it takes requests that appends share, {@code silence=500} if its leases are shorter than the longest, and
+ * {@code waiting=0:3} for the shards that wait for the tier. Later versions may add fields at the end.
  *
  * @param silenceMs silence after which the leases of its shards have ended. Other nodes wait that long, whatever their own setting is
  */
@@ -42,7 +42,8 @@ record NodeLine(
         @Nullable String clientUrl,
         Phase phase,
         boolean takesParts,
-        long silenceMs) {
+        long silenceMs,
+        SortedMap<Integer, Long> waiting) {
 
     /** The silence that outlasts the longest lease, which is also that of older versions. */
     static final long SILENCE_MS_MAX = 2_500;
@@ -59,7 +60,8 @@ record NodeLine(
     private static final String LIST = "(-|\\d+:\\d+(?:,\\d+:\\d+)*)";
     private static final Pattern TEXT = Pattern.compile("\\d+ (\\S+) (accepting|closed) " + LIST + " " + LIST + " "
             + LIST + " (?:-|(\\d{1,9})>(\\S+))( unfit)?(?: format=(\\d{1,9}))?(?: doubts=" + LIST + ")?"
-            + "(?: clients=(\\S+))?(?: phase=(JOINING|DRAINING|STOPPING))?( parts=1)?(?: silence=(\\d{1,9}))?(?: .*)?");
+            + "(?: clients=(\\S+))?(?: phase=(JOINING|DRAINING|STOPPING))?( parts=1)?(?: silence=(\\d{1,9}))?"
+            + "(?: waiting=" + LIST + ")?(?: .*)?");
 
     /** A line that this version can't read: a node that has nothing and gets nothing. */
     private static final NodeLine UNREADABLE = new NodeLine(
@@ -75,7 +77,8 @@ record NodeLine(
             null,
             Phase.SERVING,
             false,
-            SILENCE_MS_MAX);
+            SILENCE_MS_MAX,
+            new TreeMap<>());
 
     /** A shard that its owner will hand over as soon as the target is prepared. */
     record Offer(int shard, String target) {}
@@ -96,7 +99,8 @@ record NodeLine(
                         parts.group(11),
                         parts.group(12) == null ? Phase.SERVING : Phase.valueOf(parts.group(12)),
                         parts.group(13) != null,
-                        parts.group(14) == null ? SILENCE_MS_MAX : Long.parseLong(parts.group(14)))
+                        parts.group(14) == null ? SILENCE_MS_MAX : Long.parseLong(parts.group(14)),
+                        shards(parts.group(15) == null ? "-" : parts.group(15)))
                 : UNREADABLE;
     }
 
@@ -132,7 +136,8 @@ record NodeLine(
                 + (fit ? "" : " unfit") + " format=" + format + (doubts.isEmpty() ? "" : " doubts=" + text(doubts))
                 + (clientUrl == null ? "" : " clients=" + clientUrl)
                 + (phase == Phase.SERVING ? "" : " phase=" + phase) + (takesParts ? " parts=1" : "")
-                + (silenceMs == SILENCE_MS_MAX ? "" : " silence=" + silenceMs);
+                + (silenceMs == SILENCE_MS_MAX ? "" : " silence=" + silenceMs)
+                + (waiting.isEmpty() ? "" : " waiting=" + text(waiting));
     }
 
     /** The number of a line's heartbeat; 0 if the line has none. */
@@ -152,6 +157,20 @@ record NodeLine(
     /** True if the node accepts links. These came with format 2. */
     boolean takesCalls() {
         return format >= 2;
+    }
+
+    /**
+     * The thing that a shard waits for, in words; empty if it waits for nothing on this node.
+     *
+     * @param isServed true if any node serves the shard
+     */
+    String awaited(int shard, boolean isServed) {
+        if (!waiting.containsKey(shard) || (isServed && !serving.containsKey(shard))) {
+            return "";
+        }
+        return isServed
+                ? "object storage, to rule out another owner after a change of Redis"
+                : "object storage, which must have the claim of the next owner";
     }
 
     boolean serves(int shard, long epoch) {

@@ -14,6 +14,7 @@ import org.jspecify.annotations.Nullable;
  * @param here the shards that this node serves
  * @param formats the nodes that aren't dead by their URLs, each with the newest stored format that it reads
  * @param lines for each shard that another node serves, the line of that node
+ * @param awaited see {@link NodeLine#awaited}; only of the shards that wait
  * @param sleepers see {@link Members#sleepers}
  */
 record Picture(
@@ -21,9 +22,10 @@ record Picture(
         Set<Integer> here,
         Map<String, Integer> formats,
         Map<Integer, NodeLine> lines,
+        Map<Integer, String> awaited,
         List<NodeLine> sleepers,
         boolean allTakeParts) {
-    static final Picture EMPTY = new Picture(List.of(), Set.of(), Map.of(), Map.of(), List.of(), false);
+    static final Picture EMPTY = new Picture(List.of(), Set.of(), Map.of(), Map.of(), Map.of(), List.of(), false);
 
     static Picture of(String me, String ownUrl, Set<Integer> here, Owners owners, Members members) {
         String[] urls = new String[owners.count()];
@@ -38,11 +40,21 @@ record Picture(
         }
         Map<String, Integer> formats = new HashMap<>();
         members.present().values().forEach(line -> formats.merge(line.url(), line.format(), Math::min));
+        Map<Integer, String> awaited = new HashMap<>();
+        for (NodeLine line : members.present().values()) {
+            for (int shard : line.waiting().headMap(urls.length).keySet()) {
+                awaited.merge(
+                        shard,
+                        line.awaited(shard, !urls[shard].isEmpty()),
+                        (one, other) -> one.isEmpty() ? other : one);
+            }
+        }
         return new Picture(
                 List.of(urls),
                 Set.copyOf(here),
                 formats,
                 lines,
+                awaited,
                 List.copyOf(members.sleepers().values()),
                 members.present().values().stream().allMatch(NodeLine::takesParts));
     }

@@ -10,6 +10,9 @@ import java.net.URI;
 /** Finds out that nobody listens on an address any more. */
 @FunctionalInterface
 public interface Probe {
+    /** Finds out nothing. */
+    Probe NONE = url -> Future.succeededFuture(false);
+
     /** True if the address refuses a connection; false if it accepts one, or gives no answer. */
     Future<Boolean> refuses(String url);
 

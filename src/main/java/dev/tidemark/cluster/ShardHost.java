@@ -49,6 +49,11 @@ public interface ShardHost {
         return false;
     }
 
+    /** True if a shard's server or start waits for the tier, or if a start has just failed for want of it. Asked at every heartbeat. */
+    default boolean waitsForTier(int shard) {
+        return false;
+    }
+
     /** True if a served shard has an interim server. Asked at every heartbeat. */
     default boolean isInterim(int shard) {
         return false;

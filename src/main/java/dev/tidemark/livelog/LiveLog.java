@@ -31,6 +31,22 @@ public interface LiveLog extends LiveLogReader, LiveLogTrimmer, LiveLogAdmin, St
     /** The claim that the prefix had before {@link #open}; 0 if there was none. */
     long claimBefore();
 
+    /**
+     * The last owner that may have served before {@link #open}. Starts that have failed don't count.
+     *
+     * @param epoch 0 if there was none
+     * @param hasStopped true if it has closed its live log, and so never serves again
+     */
+    record Predecessor(long epoch, boolean hasStopped) {}
+
+    Predecessor predecessor();
+
+    /** Makes this owner the {@link Predecessor} of the next one. Must come before it serves. */
+    Future<Void> replacePredecessor();
+
+    /** True while a shard's connections wait for the tier, because Redis has changed. */
+    boolean waitsForTier();
+
     /** True if no connection of a predecessor is left, as far as this is known. Then nothing that a predecessor sent can still arrive. */
     boolean isAlone();
 

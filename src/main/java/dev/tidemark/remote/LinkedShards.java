@@ -158,7 +158,8 @@ public final class LinkedShards implements Shards {
         }
         String url = places.url(shard);
         if (url == null) {
-            return Future.failedFuture("it has no owner");
+            String awaited = places.awaited(shard);
+            return Future.failedFuture(awaited.isEmpty() ? "it has no owner" : "it waits for " + awaited);
         }
         if (!places.takesCalls(shard)) {
             return Future.failedFuture(Problem.unavailable(

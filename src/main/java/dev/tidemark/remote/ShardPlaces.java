@@ -10,6 +10,11 @@ public interface ShardPlaces {
     @Nullable
     String url(int shard);
 
+    /** The thing that a shard waits for, in words; empty if none is known. */
+    default String awaited(int shard) {
+        return "";
+    }
+
     /** True if this node serves the shard. */
     boolean isHere(int shard);
 

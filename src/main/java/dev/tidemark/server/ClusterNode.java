@@ -208,6 +208,7 @@ public final class ClusterNode {
                 heartbeat.loop(),
                 clock);
         format.seenBy(node);
+        shards.probeWith(heartbeat.probeForShards());
         return admission.admit(table, redis).map(node);
     }
 

@@ -567,7 +567,7 @@ public final class Shard {
 
         @Override
         public boolean hasUrgent() {
-            return storage.hasUrgent();
+            return storage.hasUrgent() || liveLog.waitsForTier();
         }
 
         @Override

@@ -28,7 +28,7 @@ import org.slf4j.LoggerFactory;
  */
 public final class TierOwner {
     private static final Logger LOG = LoggerFactory.getLogger(TierOwner.class);
-    private static final String OWNERS = "owner/";
+    static final String OWNERS = "owner/";
     private static final Pattern APPOINTED = Pattern.compile(OWNERS + "\\d+_(\\d{19})-.*");
 
     /** Stands for the server in the claim of a {@link StopMark}. It sorts below every id, so a real claim of the same epoch wins. */
@@ -76,7 +76,17 @@ public final class TierOwner {
     }
 
     private String server(String id) {
-        return isAppointed() ? String.format(Locale.ROOT, "%019d-%s", shardEpoch, id) : id;
+        return isAppointed() ? appointed(shardEpoch, id) : id;
+    }
+
+    /** The end of the names of a shard's claims. */
+    static String appointed(long shardEpoch, String id) {
+        return String.format(Locale.ROOT, "%019d-%s", shardEpoch, id);
+    }
+
+    /** The term that {@link #succeed} has begun. */
+    public Term term() {
+        return new Term(name, List.of());
     }
 
     /** True if a cluster has chosen this owner and given it an epoch. A single server chooses itself. */

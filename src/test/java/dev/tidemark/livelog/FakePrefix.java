@@ -77,7 +77,7 @@ public final class FakePrefix implements LiveLog {
             FakeLiveLog redis, Reported reported, PrefixOwner owner, Replicas replicas, Vertx vertx, Clock clock) {
         this.redis = redis;
         this.reported = reported;
-        claim = owner.epoch() == 0 ? null : new SimulatedClaim(owner, clock);
+        claim = owner.epoch() == 0 ? null : new SimulatedClaim(owner, vertx, clock);
         this.replicas = replicas;
         this.vertx = vertx;
     }
@@ -98,7 +98,7 @@ public final class FakePrefix implements LiveLog {
             }
             return claim.take(new Link()).map(ours -> {
                 if (vertx != null) {
-                    claim.keepLease(vertx, this::beat);
+                    claim.keepLease(this::beat);
                 }
                 return present();
             });
@@ -229,11 +229,13 @@ public final class FakePrefix implements LiveLog {
 
     @Override
     public Future<Void> close() {
-        closed = true;
-        if (claim != null) {
-            claim.close();
-        }
-        return Future.succeededFuture();
+        Future<?> released = claim == null || closed || written.isEmpty()
+                ? Future.succeededFuture()
+                : claim.close(() -> ifOurs(() -> claim.release(shared)));
+        return released.transform(ended -> {
+            closed = true;
+            return Future.succeededFuture();
+        });
     }
 
     @Override
@@ -249,6 +251,21 @@ public final class FakePrefix implements LiveLog {
     @Override
     public long claimBefore() {
         return claim == null ? 0 : claim.othersClaim();
+    }
+
+    @Override
+    public Predecessor predecessor() {
+        return claim.predecessor();
+    }
+
+    @Override
+    public Future<Void> replacePredecessor() {
+        return claim.replacePredecessor(this::beat);
+    }
+
+    @Override
+    public boolean waitsForTier() {
+        return claim != null && claim.waitsForTier();
     }
 
     @Override
@@ -475,7 +492,9 @@ public final class FakePrefix implements LiveLog {
 
         @Override
         public Future<Void> replaceVoucher(String expected, String next) {
-            return run("voucher " + next, () -> redis.texts.replace(VOUCHER, expected, next));
+            // The note names a data directory, whose id isn't drawn from the seed.
+            return run(
+                    "voucher " + next.replaceAll(" owner/.*", ""), () -> redis.texts.replace(VOUCHER, expected, next));
         }
 
         @Override

@@ -133,13 +133,13 @@ final class RedisOwnershipIT {
                 "/data",
                 1,
                 PrefixOwner.LEASE_MS_MAX,
-                () -> Future.fromCompletionStage(witness, Vertx.currentContext()));
+                hasChanged -> Future.fromCompletionStage(witness, Vertx.currentContext()));
         try (RedisProcess redis = RedisProcess.start();
                 RealLiveLog chosen = new RealLiveLog(RealLiveLog.patient(redis.address()), owner)) {
             await(chosen.log().open(true));
-            await(chosen.log().registered());
+            await(chosen.log().replacePredecessor());
             redis.ask("FLUSHALL");
-            Waiting.await("the beat asks the witness").until(() -> witness.getNumberOfDependents() > 0);
+            Waiting.await("a new connection asks the witness").until(() -> witness.getNumberOfDependents() > 0);
             if (closes) {
                 await(chosen.log().close());
             }

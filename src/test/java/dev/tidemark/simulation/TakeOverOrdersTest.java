@@ -172,8 +172,8 @@ class TakeOverOrdersTest {
     }
 
     @Test
-    void anOwnerGoesOnWithAnEmptyRedisWhileTheTierIsUnreachable() throws Exception {
-        ShardScene.play(Plan.Kind.CLUSTER, ShardScene.FOLDERS, s -> {
+    void anUnsafeOwnerGoesOnWithAnEmptyRedisWhileTheTierIsUnreachable() throws Exception {
+        ShardScene.play(Plan.Kind.CLUSTER, ShardScene.FOLDERS + " cluster.unsafe_takeover=true", s -> {
             s.append("s", "one");
             s.world.failingRequestsPercent = 100;
             s.emptyRedis();
@@ -190,11 +190,12 @@ class TakeOverOrdersTest {
             Owner old = s.site.owner;
             LiveStream stale = s.kept(stream);
             old.machine.cutsFromTable++;
-            s.site.add();
+            // Its next beat would end its connections too.
+            startUntil(s, "confirm");
+            s.world.time.run(30);
+            assertFalse(stale.liveLogReachable());
             s.runUntil("another node has the shard", () -> s.site.owner != old);
             s.append(stream);
-            s.run(100);
-            assertFalse(stale.liveLogReachable());
             Future<TailAnswer> tail =
                     old.send(backend -> backend.reads().tail(stream.kind.stream, 1, View.LIVE, 1 << 16));
             assertFalse(old.await("a tail", tail) && tail.result().complete());

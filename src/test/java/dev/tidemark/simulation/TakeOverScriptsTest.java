@@ -235,7 +235,7 @@ class TakeOverScriptsTest {
 
     @Test
     void ownersRepairWhatRedisLosesWhileTheTierIsUnreachable() throws Exception {
-        play(CLUSTER, QUICK, s -> {
+        play(CLUSTER, QUICK + " cluster.unsafe_takeover=true", s -> {
             idle(s, "changed", "finished", "gone");
             s.world.failingRequestsPercent = 100;
             s.append("new", "1");

@@ -141,8 +141,11 @@ final class ForwardedRequest {
                 return;
             }
             if (isAbandoned() || nodes.clock.monotonicNs() - untilNs >= 0) {
+                String awaited = nodes.shards.awaited(way.shard());
                 refuse(Problem.unavailable(
-                        Problem.Stored.NO, "no node serves shard " + way.shard() + " now; nothing was stored"));
+                        Problem.Stored.NO,
+                        "no node serves shard " + way.shard() + " now"
+                                + (awaited.isEmpty() ? "" : ": it waits for " + awaited) + "; nothing was stored"));
             } else {
                 way = routing.of(exchange, stream);
                 forward();

@@ -4,7 +4,6 @@ import dev.tidemark.runtime.Clock;
 import io.vertx.core.Future;
 import io.vertx.core.Vertx;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Supplier;
 
@@ -18,7 +17,9 @@ final class Lease {
 
     private final PrefixOwner owner;
     private final Clock clock;
-    private final AtomicBoolean beating = new AtomicBoolean();
+
+    /** The last beat of the timer. */
+    private volatile Future<?> last = Future.succeededFuture();
 
     /** Time at which the newest write that Redis has confirmed was sent. A response may be of any age. */
     private final AtomicLong sentNs;
@@ -37,10 +38,15 @@ final class Lease {
      */
     long keep(Vertx vertx, Supplier<Future<?>> beat) {
         return vertx.setPeriodic(owner.leaseMs() / BEATS, timer -> {
-            if (beating.compareAndSet(false, true)) {
-                beat.get().onComplete(done -> beating.set(false));
+            if (last.isComplete()) {
+                last = beat.get();
             }
         });
+    }
+
+    /** Sends a write that a beat under way on another connection would undo. */
+    Future<Void> afterBeat(Supplier<Future<Void>> write) {
+        return last.transform(ended -> write.get());
     }
 
     /** Sends a claim or a beat. The lease counts from now if that succeeds. */

@@ -1,9 +1,11 @@
 package dev.tidemark.livelog.redis;
 
+import dev.tidemark.livelog.LiveLog.Predecessor;
 import dev.tidemark.livelog.LiveLogException;
 import dev.tidemark.livelog.LiveLogException.Kind;
 import dev.tidemark.livelog.LiveLogKeys;
 import io.vertx.core.Future;
+import io.vertx.core.Promise;
 import io.vertx.redis.client.Command;
 import io.vertx.redis.client.Request;
 import io.vertx.redis.client.Response;
@@ -12,9 +14,9 @@ import java.util.HexFormat;
 import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.IntFunction;
-import java.util.function.Supplier;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
@@ -28,18 +30,22 @@ import org.slf4j.event.Level;
  * {@code <prefix>:owner} names the one that does:
  *
  * <pre>
- *   &lt;id of the data directory&gt; &lt;token of the process&gt;/&lt;claim&gt;/&lt;beat&gt; &lt;where&gt;
+ *   &lt;id of the data directory&gt; &lt;token of the process&gt;/&lt;claim&gt;/&lt;beat&gt; &lt;where&gt; [after=&lt;epoch&gt;]
  * </pre>
  *
  * The beat moves twice in each {@link Lease}, and is {@code -} once the process has stopped. Every connection is checked before it is used. A process that
  * claims the prefix ends the connections of the previous owner, so that a paused owner can't write any more. When the paused one goes on,
- * it sees a higher claim than its own, and stops for good. Any thread.
+ * it sees a higher claim than its own, and stops for good.
+ *
+ * <p>A shard's new owner adds {@code after}, the epoch of the last owner that may have served, until it may serve or claim the tier itself.
+ * So starts that fail hide nothing from the next one. Any thread.
  */
 public final class PrefixOwner {
     private static final Logger LOG = LoggerFactory.getLogger(PrefixOwner.class);
     private static final String STOPPED = "-";
-    private static final Pattern VALUE =
-            Pattern.compile("(\\S*)(?: ([0-9a-f]{16})/(\\d{1,18})/(\\d{1,18}|-)(?= ))?(?:\\s(.*))?", Pattern.DOTALL);
+    private static final Pattern VALUE = Pattern.compile(
+            "(\\S*)(?: ([0-9a-f]{16})/(\\d{1,18})/(\\d{1,18}|-)(?= ))?" + "(?:\\s(.*?))?(?: after=(\\d{1,18}))?",
+            Pattern.DOTALL);
     /** Id and name in a line of {@code CLIENT LIST}. */
     private static final Pattern CLIENT = Pattern.compile("(?m)^id=(\\d+) .*? name=(\\S*) ");
     /** An id that no connection has. */
@@ -63,7 +69,8 @@ public final class PrefixOwner {
     private final long epoch;
 
     private final long leaseMs;
-    private final Supplier<Future<Boolean>> hasSuccessor;
+    private final Witness witness;
+    private final RunCheck runs = new RunCheck();
 
     private final String token = HexFormat.of().toHexDigits(new SecureRandom().nextLong());
     /** Our last claim; 0 before the first. */
@@ -76,7 +83,14 @@ public final class PrefixOwner {
     /** The last claim of another process that Redis has shown; 0 if there was none. */
     private volatile long othersClaim;
 
+    /** The claim that ours has replaced. */
+    private volatile Predecessor predecessor = new Predecessor(0, false);
+
+    /** True while our value has {@code after}. */
+    private volatile boolean namesPredecessor;
+
     private final AtomicLong beat = new AtomicLong();
+    private final AtomicLong confirmedBeat = new AtomicLong();
     private final List<Commands> links = new CopyOnWriteArrayList<>();
     /** The server that has taken the prefix from us for good; null if none has. */
     private volatile @Nullable String taken;
@@ -86,6 +100,17 @@ public final class PrefixOwner {
     private volatile boolean elsewhere;
 
     private volatile boolean closed;
+
+    /** A witness outside Redis, which knows of a shard's later owners. */
+    @FunctionalInterface
+    public interface Witness {
+        /**
+         * Begins a new look. Completes on the caller's context, and fails if there is no answer.
+         *
+         * @param hasChanged true if Redis has another run or has lost our claim; false if it only doesn't report its run
+         */
+        Future<Boolean> hasSuccessor(boolean hasChanged);
+    }
 
     /**
      * An owner with an epoch was chosen: whoever has the prefix under a lower epoch loses it, and nobody under a higher one is disturbed. A
@@ -97,14 +122,11 @@ public final class PrefixOwner {
      * @throws IllegalArgumentException if the id is empty or has blanks
      */
     public PrefixOwner(String id, String where, long epoch) {
-        this(id, where, epoch, LEASE_MS_MAX, () -> Future.succeededFuture(false));
+        this(id, where, epoch, LEASE_MS_MAX, hasChanged -> Future.succeededFuture(false));
     }
 
-    /**
-     * @param leaseMs time after a beat in which no other owner is chosen
-     * @param hasSuccessor asks a witness outside Redis for a later owner, if Redis has lost the claims; completes on the caller's context
-     */
-    public PrefixOwner(String id, String where, long epoch, long leaseMs, Supplier<Future<Boolean>> hasSuccessor) {
+    /** @param leaseMs time after a beat in which no other owner is chosen */
+    public PrefixOwner(String id, String where, long epoch, long leaseMs, Witness witness) {
         if (id.isEmpty() || id.chars().anyMatch(Character::isWhitespace)) {
             throw new IllegalArgumentException("the id of a data directory has no blanks: '" + id + "'");
         }
@@ -112,7 +134,7 @@ public final class PrefixOwner {
         this.where = where;
         this.epoch = epoch;
         this.leaseMs = leaseMs;
-        this.hasSuccessor = hasSuccessor;
+        this.witness = witness;
     }
 
     /** The commands of one connection that decide who has the prefix. A missing key is an empty text. */
@@ -132,6 +154,9 @@ public final class PrefixOwner {
 
         Future<String> get();
 
+        /** See {@link dev.tidemark.livelog.StoredEnds#history}. */
+        Future<String> run();
+
         /** Writes the key if its value begins so, and gives its value. */
         Future<String> replaceOurs(String beginning, String value);
 
@@ -144,16 +169,20 @@ public final class PrefixOwner {
         Future<Boolean> endOthers();
 
         Future<?> pause(long ms);
+
+        /** The result of a step on this connection's context, or a failure after that time. The step goes on. */
+        Future<Void> within(long ms, Future<Void> step);
     }
 
     /** The value of the key. An old value has no token, and a missing one has nothing. */
-    private record Owner(String text, String id, String token, long claim, String beat, String where) {
+    private record Owner(String text, String id, String token, long claim, String beat, String where, long after) {
         static Owner of(String text) {
             Matcher parts = VALUE.matcher(text);
             boolean found = parts.matches();
             IntFunction<String> part = i -> found ? Objects.requireNonNullElse(parts.group(i), "") : "";
             long claim = Long.parseLong("0" + part.apply(3));
-            return new Owner(text, part.apply(1), part.apply(2), claim, part.apply(4), part.apply(5));
+            long after = part.apply(6).isEmpty() ? claim : Long.parseLong(part.apply(6));
+            return new Owner(text, part.apply(1), part.apply(2), claim, part.apply(4), part.apply(5), after);
         }
 
         boolean exists() {
@@ -162,7 +191,8 @@ public final class PrefixOwner {
     }
 
     private String value(long claimed, String now) {
-        return id + " " + token + "/" + claimed + "/" + now + " " + where;
+        return id + " " + token + "/" + claimed + "/" + now + " " + where
+                + (namesPredecessor ? " after=" + predecessor.epoch() : "");
     }
 
     /** The number of a chosen owner; 0 if nobody chooses. */
@@ -183,9 +213,22 @@ public final class PrefixOwner {
         return epoch > 0;
     }
 
-    /** True if the prefix was ours and now belongs to another process. */
+    /** True if the prefix was ours and now belongs to another process, or if only the witness can rule that out. */
     boolean isTaken() {
-        return elsewhere || (isChosen() && isFenced());
+        return elsewhere || (isChosen() && isFenced()) || waitsForWitness();
+    }
+
+    boolean waitsForWitness() {
+        return runs.waits() && !isFenced();
+    }
+
+    Predecessor predecessor() {
+        return predecessor;
+    }
+
+    /** Leaves {@code after} out of the beats that follow. */
+    void dropPredecessor() {
+        namesPredecessor = false;
     }
 
     /** True if this process will never claim the prefix again. */
@@ -205,23 +248,33 @@ public final class PrefixOwner {
     // ---- new connections
 
     /**
-     * Checks that the prefix is ours, or claims a prefix that nobody else can be using. Fails with {@link Kind#REFUSED} otherwise. Ends
+     * Checks that the prefix is ours, or claims a prefix that nobody else can be using. Fails and closes the link otherwise. Ends
      * connections to another server: after a failover, an old primary may live on with another history. This one must answer first, because
      * an old primary that came back may take itself for the present one for a moment, but answers nothing about our keys.
      */
     public Future<Void> check(RedisLink link) {
-        return check(new Connection(link));
+        Connection redis = new Connection(link);
+        return check(redis).onFailure(unfit -> runs.released(redis).onComplete(unused -> link.close()));
     }
 
     Future<Void> check(Commands redis) {
         links.removeIf(old -> !old.isOpen());
         links.add(redis);
-        return redis.name().compose(named -> redis.get()).compose(found -> {
+        return redis.name().compose(named -> look(redis));
+    }
+
+    private Future<Void> look(Commands redis) {
+        Future<String> run = runOf(redis);
+        return redis.get().compose(found -> {
             links.stream()
                     .filter(old -> !old.address().equals(redis.address()))
                     .forEach(old -> old.end("the primary is at " + redis.address() + " now"));
-            return judge(found, redis, 0);
+            return isChosen() ? run.compose(now -> judgeChosen(Owner.of(found), now, redis)) : judge(found, redis, 0);
         });
+    }
+
+    private Future<String> runOf(Commands redis) {
+        return isChosen() ? redis.run() : Future.succeededFuture("");
     }
 
     /** Makes the prefix ours, whoever has it. Fails with {@link Kind#REFUSED} if somebody has it under our epoch or a later one. */
@@ -231,6 +284,14 @@ public final class PrefixOwner {
     }
 
     Future<Void> claimUntilOurs(Commands redis) {
+        Future<String> run = runOf(redis);
+        return replaceOthers(redis).compose(ours -> run).map(first -> {
+            runs.accept(first);
+            return null;
+        });
+    }
+
+    private Future<Void> replaceOthers(Commands redis) {
         return redis.get().map(Owner::of).compose(found -> {
             if (found.token.equals(token)) {
                 return settle(found, redis);
@@ -238,14 +299,79 @@ public final class PrefixOwner {
             if (epoch > 0 && found.claim >= epoch) {
                 return refused(redis, "has a later owner: " + found.text);
             }
+            predecessor = new Predecessor(found.after, found.after == found.claim && found.beat.equals(STOPPED));
+            namesPredecessor = isChosen();
             // The streams of another data directory would seem to be missing on our disk.
             Future<?> ready = found.exists() && !found.id.equals(id) ? redis.forgetStreams() : Future.succeededFuture();
-            return ready.compose(forgotten -> claim(found, redis)).compose(now -> claimUntilOurs(redis));
+            return ready.compose(forgotten -> claim(found, redis)).compose(now -> replaceOthers(redis));
+        });
+    }
+
+    /** Decides whether a chosen owner may use a connection that has found this value on this run of Redis. */
+    private Future<Void> judgeChosen(Owner found, String run, Commands redis) {
+        boolean ours = found.token.equals(token);
+        if (!ours && found.exists() && !isFenced()) {
+            giveUpTo(found);
+        }
+        if (isFenced()) {
+            return Future.failedFuture(wasTaken());
+        }
+        if (ours && runs.knows(run)) {
+            return settle(found, redis);
+        }
+        boolean hasChanged = !ours || !run.isEmpty();
+        return runs.ask(redis, hasChanged, () -> askWitness(run, hasChanged, found, redis))
+                .recover(refused -> markIfOlder(found, redis).transform(marked -> Future.failedFuture(refused)))
+                .compose(hasAsked -> hasAsked ? redis.get().compose(now -> settleIfOurs(now, redis)) : look(redis));
+    }
+
+    /**
+     * Accepts a run of Redis and writes a lost claim again, unless there was a later owner. Our next events would take the ordinals of that
+     * owner's, and hide their loss.
+     */
+    private Future<Void> askWitness(String run, boolean hasChanged, Owner found, Commands redis) {
+        return witness.hasSuccessor(hasChanged).compose(has -> {
+            if (has) {
+                othersClaim = epoch + 1;
+                taken = "another node";
+                links.forEach(open -> open.end("the prefix was taken"));
+                return Future.failedFuture(wasTaken());
+            }
+            if (closed) {
+                return Future.failedFuture(new LiveLogException(Kind.NOT_SENT, "the live log is closed"));
+            }
+            runs.accept(run);
+            return found.exists() || isFenced()
+                    ? Future.succeededFuture()
+                    : claim(found, redis).mapEmpty();
         });
     }
 
     /**
-     * Decides whether a connection that has found this value may be used.
+     * Lets the next owner announce a gap if Redis has lost our beats. Until the witness responds, we can't find and mark the events that
+     * were lost with them. Our next beat takes that back.
+     */
+    private Future<?> markIfOlder(Owner found, Commands redis) {
+        boolean isOlder = found.token.equals(token)
+                && !found.beat.equals(STOPPED)
+                && Long.parseLong(found.beat) < confirmedBeat.get();
+        return isOlder && found.after == found.claim && !isFenced()
+                ? redis.replace(found.text, found.text + " after=0")
+                : Future.succeededFuture();
+    }
+
+    private Future<Void> settleIfOurs(String value, Commands redis) {
+        Owner found = Owner.of(value);
+        return found.token.equals(token) && !isFenced() ? settle(found, redis) : look(redis);
+    }
+
+    /** That is normal in a cluster, and the next owner can do what was asked. */
+    private LiveLogException wasTaken() {
+        return new LiveLogException(Kind.NOT_NOW, "the shard was taken from this server by the one on " + taken);
+    }
+
+    /**
+     * Decides whether a single server may use a connection that has found this value.
      *
      * @param watched number of looks at another process's beat that hasn't moved
      */
@@ -253,19 +379,8 @@ public final class PrefixOwner {
         Owner found = Owner.of(value);
         boolean ours = found.token.equals(token);
         elsewhere = !ours && found.exists() && claim.get() > 0;
-        if (isChosen() && (isFenced() || (!ours && found.exists()))) {
-            if (!isFenced()) {
-                giveUpTo(found);
-            }
-            // That is normal in a cluster, and the next owner can do what was asked.
-            return Future.failedFuture(
-                    new LiveLogException(Kind.NOT_NOW, "the shard was taken from this server by the one on " + taken));
-        }
         if (ours) {
             return settle(found, redis);
-        }
-        if (isChosen()) {
-            return claimAgain(redis).compose(now -> judge(now, redis, 0));
         }
         if (found.exists() && !found.id.equals(id)) {
             return refused(
@@ -298,27 +413,6 @@ public final class PrefixOwner {
                                 "is in use by a server on a copy of this data directory: that one is " + now.where
                                         + ", ours is " + where
                                         + "; give one of them another redis.prefix"));
-    }
-
-    /**
-     * Writes a chosen owner's lost claim again; gives the key's value. A successor's claim may be lost with ours. Our next events would then
-     * take the ordinals of that owner's, and hide their loss.
-     */
-    private Future<String> claimAgain(Commands redis) {
-        return hasSuccessor.get().compose(has -> {
-            if (has) {
-                othersClaim = epoch + 1;
-                taken = "another node";
-                links.forEach(open -> open.end("the prefix was taken"));
-                return Future.succeededFuture("");
-            }
-            if (closed) {
-                return Future.failedFuture(new LiveLogException(Kind.NOT_SENT, "the live log is closed"));
-            }
-            return redis.get()
-                    .compose(now ->
-                            now.isEmpty() && !isFenced() ? claim(Owner.of(now), redis) : Future.succeededFuture(now));
-        });
     }
 
     private void giveUpTo(Owner other) {
@@ -365,12 +459,14 @@ public final class PrefixOwner {
     }
 
     Future<Void> beat(Commands redis) {
-        return say(redis, Long.toString(beat.incrementAndGet())).compose(now -> {
+        long number = beat.incrementAndGet();
+        return say(redis, Long.toString(number)).compose(now -> {
             if (now.token.equals(token)) {
+                confirmedBeat.accumulateAndGet(number, Math::max);
                 return Future.succeededFuture();
             }
             if (!now.exists()) {
-                return judge(now.text, redis, 0);
+                return isChosen() ? endAll("Redis has lost the claim of the shard") : judge(now.text, redis, 0);
             }
             elsewhere = true;
             if (isChosen()) {
@@ -386,14 +482,24 @@ public final class PrefixOwner {
         });
     }
 
+    /** Makes the next command wait for the check of a new connection. */
+    private Future<Void> endAll(String why) {
+        links.forEach(open -> open.end(why));
+        return Future.failedFuture(new LiveLogException(Kind.NOT_NOW, why));
+    }
+
     /** Keeps a chosen owner that has left from claiming the prefix again, when its witness responds. */
     void close() {
         closed = true;
     }
 
-    /** Tells that nothing is written any more, so that the next process needn't watch our beat. */
+    /** Tells that nothing is written any more, so that the next process needn't watch our beat, or wait for the tier. */
     Future<Void> release(RedisLink link) {
-        return say(new Connection(link), STOPPED).mapEmpty();
+        return release(new Connection(link));
+    }
+
+    Future<Void> release(Commands redis) {
+        return say(redis, STOPPED).mapEmpty();
     }
 
     private Future<Owner> say(Commands redis, String now) {
@@ -449,6 +555,18 @@ public final class PrefixOwner {
         @Override
         public Future<String> get() {
             return text(link, Request.cmd(Command.GET).arg(keys().owner()));
+        }
+
+        @Override
+        public Future<String> run() {
+            return link.ask(Request.cmd(Command.INFO)).map(RedisEnds::historyIn);
+        }
+
+        @Override
+        public Future<Void> within(long ms, Future<Void> step) {
+            Promise<Void> here = link.context().promise();
+            step.onComplete(here);
+            return here.future().timeout(ms, TimeUnit.MILLISECONDS);
         }
 
         @Override

@@ -7,10 +7,12 @@ import dev.tidemark.livelog.StoredEnds;
 import io.vertx.core.Future;
 import io.vertx.redis.client.Command;
 import io.vertx.redis.client.Request;
+import io.vertx.redis.client.Response;
 import java.util.Map;
 import java.util.Objects;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The ends of a shard's streams in one hash. No write waits for replicas: a replica has the writes in their order, so it never has a trim
@@ -93,14 +95,17 @@ final class RedisEnds implements StoredEnds {
                 .mapEmpty();
     }
 
-    /** The run id alone would miss a primary that has been a replica in between. */
     @Override
     public Future<String> history() {
-        return redis.ask(Request.cmd(Command.INFO))
-                .map(info -> HISTORY.matcher(Objects.toString(info, ""))
-                        .results()
-                        .map(line -> line.group(1))
-                        .collect(Collectors.joining("-")));
+        return redis.ask(Request.cmd(Command.INFO)).map(RedisEnds::historyIn);
+    }
+
+    /** The run id alone would miss a primary that has been a replica in between. */
+    static String historyIn(@Nullable Response info) {
+        return HISTORY.matcher(Objects.toString(info, ""))
+                .results()
+                .map(line -> line.group(1))
+                .collect(Collectors.joining("-"));
     }
 
     @Override

@@ -13,6 +13,7 @@ import dev.tidemark.livelog.LiveLogState;
 import dev.tidemark.livelog.StoredEnds;
 import dev.tidemark.livelog.StripeAppender;
 import dev.tidemark.livelog.entry.EntryCodec;
+import dev.tidemark.runtime.CallerContext;
 import dev.tidemark.runtime.Clock;
 import dev.tidemark.runtime.DurationHistogram;
 import io.vertx.core.Future;
@@ -40,7 +41,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class RedisLiveLog implements LiveLog {
     /** Longest time that a clean stop spends on giving the prefix up in Redis. */
-    private static final long RELEASE_MS = 500;
+    static final long RELEASE_MS = 500;
     /** Time after the claim in which the primary isn't looked up again. A start makes several connections, and clients may wait for it. */
     private static final long SAME_PRIMARY_NS = 500_000_000;
 
@@ -162,6 +163,26 @@ public final class RedisLiveLog implements LiveLog {
     }
 
     @Override
+    public Predecessor predecessor() {
+        return owner.predecessor();
+    }
+
+    @Override
+    public Future<Void> replacePredecessor() {
+        owner.dropPredecessor();
+        return afterBeat(this::beat);
+    }
+
+    private Future<Void> afterBeat(Function<RedisLink, Future<Void>> write) {
+        return CallerContext.of(vertx).here(lease.afterBeat(() -> use(redis -> write.apply(redis.link))));
+    }
+
+    @Override
+    public boolean waitsForTier() {
+        return owner.waitsForWitness();
+    }
+
+    @Override
     public Replicas replicas() {
         return replicas;
     }
@@ -240,7 +261,7 @@ public final class RedisLiveLog implements LiveLog {
         return RedisLink.connect(vertx, way, timeoutMs, clock, onClosed).compose(link -> {
             link.replicate(replicas);
             link.measure(commandTimes);
-            return owner.check(link).compose(ours -> use.apply(link)).onFailure(unfit -> link.close());
+            return owner.check(link).compose(ours -> use.apply(link).onFailure(unfit -> link.close()));
         });
     }
 
@@ -503,11 +524,10 @@ public final class RedisLiveLog implements LiveLog {
             return connections.close();
         }
         vertx.cancelTimer(beat);
-        if (owner.isChosen()) {
-            // The next owner watches no beat, and clients may wait for it.
+        if (owner.isChosen() && owner.isTaken()) {
             return connections.close();
         }
-        Future<Void> released = use(redis -> owner.release(redis.link));
+        Future<Void> released = afterBeat(owner::release);
         return Future.any(released, vertx.timer(RELEASE_MS)).transform(done -> connections.close());
     }
 

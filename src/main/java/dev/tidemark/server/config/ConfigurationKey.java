@@ -293,6 +293,9 @@ public record ConfigurationKey<T>(String name, ValueForm<T> form, String default
     /** Silence of a node after which others take over what it has. */
     public static final ConfigurationKey<Long> CLUSTER_DEAD_AFTER =
             key("cluster.dead_after", ValueForm.duration("500ms", "1m"), "2500ms");
+    /** True if shards serve without the tier after a take-over from a silent node, and after a change of Redis. */
+    public static final ConfigurationKey<Boolean> CLUSTER_UNSAFE_TAKEOVER =
+            key("cluster.unsafe_takeover", ValueForm.flag(), "false");
     /** Longest wait of a request for a stream that no node has at the moment. */
     public static final ConfigurationKey<Long> CLUSTER_HOLD = key("cluster.hold", ValueForm.duration("0s", "1m"), "5s");
 

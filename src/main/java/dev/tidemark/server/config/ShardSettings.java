@@ -182,7 +182,10 @@ public final class ShardSettings {
                 url == null ? null : RedisAddress.parse(url),
                 address -> redis(address, prefix),
                 takePrefix,
-                Node.leaseMs(get(ConfigurationKey.CLUSTER_DEAD_AFTER)),
+                new LiveLogParts.Tenure(
+                        configuration.nodeUrl().toString(),
+                        Node.leaseMs(get(ConfigurationKey.CLUSTER_DEAD_AFTER)),
+                        get(ConfigurationKey.CLUSTER_UNSAFE_TAKEOVER)),
                 get(ConfigurationKey.REDIS_MEMORY_HIGH),
                 get(ConfigurationKey.REDIS_FSYNC),
                 get(ConfigurationKey.REDIS_MAXMEMORY));

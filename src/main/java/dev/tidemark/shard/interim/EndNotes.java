@@ -62,7 +62,7 @@ public final class EndNotes {
         /** Says that more of a stream may be trimmed. */
         void noted(KeeperStream stream);
 
-        /** Tells Redis again of the creations, changes and deletions that it has lost. Fails if a successor has the tier. */
+        /** Tells Redis again of the creations, changes and deletions that it has lost. */
         Future<Void> retell();
 
         Future<?> pause(long ms);
@@ -81,6 +81,7 @@ public final class EndNotes {
 
     private final StoredEnds table;
     private final long epoch;
+    private final String note;
     private final Ports shard;
     private final CallerContext callers;
     private final Turns<StreamId> turns;
@@ -94,9 +95,10 @@ public final class EndNotes {
     private final Set<KeeperStream> due = new LinkedHashSet<>();
     private int writing;
 
-    public EndNotes(StoredEnds table, long epoch, Ports shard, CallerContext callers) {
+    public EndNotes(StoredEnds table, long epoch, String note, Ports shard, CallerContext callers) {
         this.table = table;
         this.epoch = epoch;
+        this.note = note;
         this.shard = shard;
         this.callers = callers;
         turns = new Turns<>(callers);
@@ -230,7 +232,7 @@ public final class EndNotes {
     public Future<Void> vouch() {
         // A stream is awake before it leaves the young ones, so those come first. One that rests meanwhile writes its
         // own end.
-        return voucher.renew(() -> shard.retell().compose(told -> checkRegistry()), () -> {
+        return voucher.renew(note, () -> shard.retell().compose(told -> checkRegistry()), () -> {
             Set<KeeperStream> written = ConcurrentHashMap.newKeySet();
             return writeAll(shard.youngNames(), stream -> stream.isIdle() || written.add(stream))
                     .compose(young -> writeAll(

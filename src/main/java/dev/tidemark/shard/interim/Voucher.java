@@ -3,12 +3,15 @@ package dev.tidemark.shard.interim;
 import dev.tidemark.event.StoredFormat;
 import dev.tidemark.livelog.StoredEnds;
 import io.vertx.core.Future;
+import java.util.Optional;
 import java.util.function.Supplier;
 
 /**
  * An owner's word that Redis has the end of each stream whose events it may lack. The word counts only for the next owner, and only as long as
  * Redis is the same: a Redis that restarts or fails over may have lost writes. A server that keeps no ends leaves no voucher of its epoch.
- * One context.
+ *
+ * <p>Only an owner that may serve has the voucher, so its end carries that owner's <em>note</em> for the next one. Older versions compare only
+ * the beginning, and write no note. One context.
  */
 public final class Voucher {
 
@@ -31,7 +34,7 @@ public final class Voucher {
     }
 
     /**
-     * The beginning of a voucher. The number of renewals follows. It is good only for a build that knows the same formats, because an interim
+     * The beginning of a voucher. The number of renewals and the note follow. It is good only for a build that knows the same formats, because an interim
      * owner doesn't see the tier's mark of a newer one.
      */
     private static String head(long epoch, String history) {
@@ -39,19 +42,34 @@ public final class Voucher {
     }
 
     /**
-     * Makes the previous owner's voucher ours, if that is good. Comes after the claim.
+     * A good voucher of the previous owner.
      *
-     * @param claimBefore the epoch that our claim has replaced
-     * @return true if the ends can be trusted
+     * @param note empty if that owner has left none
      */
-    public Future<Boolean> inherit(long claimBefore) {
+    public record Left(String text, String history, String note) {}
+
+    /**
+     * Reads the voucher. Comes after the claim.
+     *
+     * @param predecessor epoch of the last owner that may have served
+     * @return empty unless the ends can be trusted
+     */
+    public Future<Optional<Left>> find(long predecessor) {
         Future<String> history = table.history();
         return table.voucher()
-                .compose(found -> history.compose(same ->
-                        claimBefore != epoch - 1 || same.isEmpty() || !found.startsWith(head(claimBefore, same))
-                                ? Future.succeededFuture(false)
-                                : table.replaceVoucher(found, head(epoch, same) + 0)
-                                        .map(true)));
+                .compose(found -> history.map(same -> {
+                    String head = head(predecessor, same);
+                    if (same.isEmpty() || !found.startsWith(head)) {
+                        return Optional.empty();
+                    }
+                    int blank = found.indexOf(' ', head.length());
+                    return Optional.of(new Left(found, same, blank < 0 ? "" : found.substring(blank + 1)));
+                }));
+    }
+
+    /** Makes the previous owner's voucher ours. Only for an owner that may serve. */
+    public Future<Void> inherit(Left left, String note) {
+        return table.replaceVoucher(left.text, head(epoch, left.history) + 0 + " " + note);
     }
 
     /**
@@ -60,14 +78,15 @@ public final class Voucher {
      * @param check fails if Redis can't be vouched for
      * @param writeAll stores the ends of all streams
      */
-    Future<Void> renew(Supplier<Future<Void>> check, Supplier<Future<Void>> writeAll) {
+    Future<Void> renew(String note, Supplier<Future<Void>> check, Supplier<Future<Void>> writeAll) {
         return table.history()
                 .compose(history -> history.isEmpty()
                         ? Future.succeededFuture()
                         : table.voucher().compose(found -> {
                             String head = head(epoch, history);
                             // The last renewal may have had no answer.
-                            boolean isGood = found.equals(head + renewals) || found.equals(head + (renewals + 1));
+                            boolean isGood = found.startsWith(head + renewals + " ")
+                                    || found.startsWith(head + (renewals + 1) + " ");
                             // If Redis loses the table while it is written, it loses this too.
                             String begun = "unfinished " + epoch;
                             Future<String> present = isGood
@@ -76,8 +95,8 @@ public final class Voucher {
                                             .compose(agrees -> table.clear(begun))
                                             .compose(empty -> writeAll.get())
                                             .map(begun);
-                            return present.compose(text ->
-                                            table.replaceVoucher(text, withdrawn ? WITHDRAWN : head + (renewals + 1)))
+                            return present.compose(text -> table.replaceVoucher(
+                                            text, withdrawn ? WITHDRAWN : head + (renewals + 1) + " " + note))
                                     .onSuccess(renewed -> renewals++);
                         }));
     }

@@ -45,7 +45,6 @@ public record LiveLogParts(
      * @param address null to start our own Redis
      * @param settings gives the settings for the use of the Redis at an address
      * @param takePrefix true to take the prefix over from another owner
-     * @param leaseMs time after a beat in which no other node takes a shard
      * @param memoryHighPercent use of its memory from which Redis counts as nearly full
      * @param fsync of our own Redis, like {@code maxmemory}
      */
@@ -53,10 +52,19 @@ public record LiveLogParts(
             @Nullable RedisAddress address,
             Function<RedisAddress, RedisSettings> settings,
             boolean takePrefix,
-            long leaseMs,
+            Tenure tenure,
             int memoryHighPercent,
             String fsync,
             long maxmemory) {}
+
+    /**
+     * The settings by which a node owns a shard. A single server ignores them.
+     *
+     * @param url {@code cluster.url}
+     * @param leaseMs time after a beat in which no other node takes the shard
+     * @param isUnsafe {@code cluster.unsafe_takeover}
+     */
+    public record Tenure(String url, long leaseMs, boolean isUnsafe) {}
 
     /** Starts our own Redis, unless another one is configured, and opens the live log in there. */
     static Future<LiveLogParts> open(Machine machine, Options options, DataDirectory data) {

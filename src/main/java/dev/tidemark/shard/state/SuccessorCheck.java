@@ -1,43 +1,67 @@
 package dev.tidemark.shard.state;
 
+import dev.tidemark.livelog.LiveLogException;
+import dev.tidemark.livelog.redis.PrefixOwner;
 import dev.tidemark.runtime.CallerContext;
+import dev.tidemark.tier.ObjectStore;
+import dev.tidemark.tier.Term;
 import dev.tidemark.tier.sync.TierStart;
 import io.vertx.core.Future;
 import io.vertx.core.Vertx;
 import java.util.concurrent.Callable;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/**
- * Asks the tier whether a shard has had a later owner, when Redis has lost the claims. All connections of the shard wait for the result, and
- * share one request. Any thread.
- */
+/** Asks the tier whether a shard has had a later owner, after a change of Redis. Any thread. */
 final class SuccessorCheck {
     private static final Logger LOG = LoggerFactory.getLogger(SuccessorCheck.class);
+    private static final String WORKERS = "tidemark-tier-claims";
+
+    /** Longest wait for the tier with {@code cluster.unsafe_takeover}. */
     private static final long PATIENCE_MS = 2_000;
 
-    private final Vertx vertx;
-    private final Callable<Boolean> askTier;
-    private Future<Boolean> request = Future.succeededFuture(false);
+    private SuccessorCheck() {}
 
-    /** @param askTier blocks */
-    SuccessorCheck(Vertx vertx, Callable<Boolean> askTier) {
-        this.vertx = vertx;
-        this.askTier = askTier;
+    /**
+     * Takes only a listing for an answer.
+     *
+     * @param term gives null until the owner may serve
+     */
+    static PrefixOwner.Witness strict(Vertx vertx, Supplier<@Nullable Term> term, Callable<ObjectStore> store) {
+        return hasChanged -> {
+            Term ours = term.get();
+            if (ours != null) {
+                return ask(vertx, () -> ours.isOver(store.call()));
+            }
+            // A Redis that doesn't report its run has no voucher, so this start lists the tier after its claim anyway.
+            return hasChanged
+                    ? Future.failedFuture(
+                            new LiveLogException(LiveLogException.Kind.NOT_NOW, "Redis has changed during the start"))
+                    : Future.succeededFuture(false);
+        };
     }
 
-    /** Completes on the caller's context. False if the tier is unreachable or slow, because appends must go on without it. */
-    synchronized Future<Boolean> run() {
-        if (request.isComplete()) {
-            request = TierStart.onWorker(vertx, "tidemark-tier-claims", askTier);
-        }
-        return CallerContext.of(vertx)
-                .here(request)
-                .timeout(PATIENCE_MS, TimeUnit.MILLISECONDS)
-                .onFailure(failure -> LOG.warn(
-                        "Redis has lost a shard's claim, and the tier can't be asked for a later owner: {}",
-                        failure.getMessage()))
-                .otherwise(false);
+    /**
+     * Reports no successor if the tier is unreachable or slow, for {@code cluster.unsafe_takeover}.
+     *
+     * @param hasSuccessor blocks
+     */
+    static PrefixOwner.Witness lenient(Vertx vertx, Callable<Boolean> hasSuccessor) {
+        return hasChanged -> hasChanged
+                ? ask(vertx, hasSuccessor)
+                        .timeout(PATIENCE_MS, TimeUnit.MILLISECONDS)
+                        .onFailure(failure -> LOG.warn(
+                                "Redis has changed, and the tier can't be asked for a later owner of a shard;"
+                                        + " it goes on because of cluster.unsafe_takeover: {}",
+                                failure.getMessage()))
+                        .otherwise(false)
+                : Future.succeededFuture(false);
+    }
+
+    private static Future<Boolean> ask(Vertx vertx, Callable<Boolean> listing) {
+        return CallerContext.of(vertx).here(TierStart.onWorker(vertx, WORKERS, listing));
     }
 }

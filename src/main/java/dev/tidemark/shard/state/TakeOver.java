@@ -27,6 +27,7 @@ import dev.tidemark.shard.storage.WithEnds;
 import dev.tidemark.tier.Restore;
 import dev.tidemark.tier.StopMark;
 import dev.tidemark.tier.StoreUrl;
+import dev.tidemark.tier.Term;
 import dev.tidemark.tier.TierOwner;
 import dev.tidemark.tier.owner.ShardRecords;
 import dev.tidemark.tier.sync.TierStart;
@@ -40,10 +41,12 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.Function;
 import java.util.function.UnaryOperator;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -74,6 +77,12 @@ public final class TakeOver {
     private final long epoch;
     private final StartSteps steps;
     private final Machine machine;
+    private final LiveLogParts.Tenure tenure;
+    private final Function<String, Future<Boolean>> refuses;
+    private final ClaimWait wait;
+
+    /** Null until this owner may serve. With {@code cluster.unsafe_takeover}, null until it has a claim. */
+    private volatile @Nullable Term term;
 
     // Each is made by the first step that needs it, and the steps never overlap.
     private volatile @Nullable Restore restore;
@@ -89,13 +98,24 @@ public final class TakeOver {
     private volatile @Nullable Claiming claimed;
     private volatile boolean followsInterim;
 
-    /** @param epoch number of this owner */
-    public TakeOver(Machine machine, ShardOptions options, long epoch, StartSteps steps) {
+    /**
+     * @param epoch number of this owner
+     * @param refuses true if the {@code cluster.url} of a node refuses connections; completes on the caller's context
+     */
+    public TakeOver(
+            Machine machine,
+            ShardOptions options,
+            long epoch,
+            StartSteps steps,
+            Function<String, Future<Boolean>> refuses) {
         vertx = machine.vertx();
         this.options = options;
         this.epoch = epoch;
         this.steps = steps;
         this.machine = machine;
+        this.refuses = refuses;
+        tenure = options.redis().tenure();
+        wait = new ClaimWait(vertx, machine.clock());
     }
 
     /**
@@ -162,16 +182,28 @@ public final class TakeOver {
         Found.Young young = Objects.requireNonNull(claiming.young);
         StreamRecords.Listing folders = Objects.requireNonNull(claiming.folders);
         Found found = new Found(data, live, records, folders, archive(data), claiming.owner.result(), claims, young);
-        return new ClusterState(vertx, found, formats, mayCreate, ground -> new WithEnds(ground, epoch));
+        return new ClusterState(vertx, found, formats, mayCreate, ground -> new WithEnds(ground, epoch, note()));
+    }
+
+    private String note() {
+        Term ours = term;
+        return ours == null ? "" : new TermNote(tenure.url(), ours).text();
+    }
+
+    /** The last step before the shard serves. Until then, the next owner sees any loss that this start has seen. */
+    public Future<?> finish() {
+        return Objects.requireNonNull(claimed).noteEpoch();
     }
 
     /** Completes once an interim owner has claimed the tier. So the tier takes writes, and no earlier owner changes it any more. */
     public Future<?> claimTier() {
-        Claiming claiming = Objects.requireNonNull(claimed);
-        if (claiming.tierClaim.failed()) {
-            claiming.tierClaim = Succession.claimTier(claiming);
-        }
-        return claiming.tierClaim;
+        return Objects.requireNonNull(claimed).tierClaim();
+    }
+
+    /** True if the start or the running shard waits for the tier, or if the start has failed for want of it. Any thread. */
+    public boolean waitsForTier() {
+        Claiming claiming = claimed;
+        return wait.waits() || (claiming != null && claiming.liveLog.waitsForTier());
     }
 
     private boolean hasQueue() {
@@ -187,11 +219,11 @@ public final class TakeOver {
 
     /** All owners of a shard go by one name, because its streams don't belong to their directories. */
     private LiveLog liveLog(DataDirectory data) {
-        SuccessorCheck check = new SuccessorCheck(vertx, () -> hasSuccessor(data));
+        PrefixOwner.Witness witness = tenure.isUnsafe()
+                ? SuccessorCheck.lenient(vertx, () -> hasSuccessor(data))
+                : SuccessorCheck.strict(vertx, () -> term, () -> machine.store(url()));
         return LiveLogParts.external(
-                machine,
-                options.redis(),
-                new PrefixOwner("shard", data.place(), epoch, options.redis().leaseMs(), check::run));
+                machine, options.redis(), new PrefixOwner("shard", data.place(), epoch, tenure.leaseMs(), witness));
     }
 
     private boolean hasSuccessor(DataDirectory data) throws IOException {
@@ -250,18 +282,21 @@ public final class TakeOver {
         private volatile StreamRecords.@Nullable Listing folders;
 
         private final boolean doubted;
-        private volatile Future<Boolean> vouched = notAsked();
+        private final Voucher voucher;
+        private volatile Future<Optional<Voucher.Left>> vouched = notAsked();
+        private volatile Future<?> epochNoted = notAsked();
 
         /** Empty if this owner won't be an interim one. */
         private volatile Future<Map<String, String>> ends = notAsked();
 
-        private volatile Future<?> tierClaim = notAsked();
+        private volatile Future<Long> tierClaim = notAsked();
         private volatile @Nullable Interim interim;
 
         Claiming(DataDirectory data, LiveLog liveLog, boolean doubted) {
             this.doubted = doubted;
             this.data = data;
             this.liveLog = liveLog;
+            voucher = new Voucher(liveLog.ends(), epoch);
         }
 
         private static <T> Future<T> notAsked() {
@@ -279,7 +314,15 @@ public final class TakeOver {
 
         @Override
         public long epochInRedis() {
-            return liveLog.claimBefore();
+            return liveLog.predecessor().epoch();
+        }
+
+        @Override
+        public Future<?> noteEpoch() {
+            if (epochNoted.failed()) {
+                epochNoted = liveLog.replacePredecessor();
+            }
+            return epochNoted;
         }
 
         @Override
@@ -289,9 +332,10 @@ public final class TakeOver {
             Future<Collection<String>> tombstones = liveLog.tombstones();
             known = Future.all(registered, tombstones)
                     .compose(read -> vertx.executeBlocking(() -> records(registered.result(), tombstones.result())));
-            vouched = doubted
-                    ? Future.succeededFuture(false)
-                    : new Voucher(liveLog.ends(), epoch).inherit(epochInRedis());
+            // An owner whose epoch is missing in between may have served on another Redis.
+            vouched = doubted || liveLog.claimBefore() != epoch - 1
+                    ? Future.succeededFuture(Optional.empty())
+                    : voucher.find(epochInRedis());
             ends = isPrepared()
                     ? Future.succeededFuture(Map.of())
                     : liveLog.ends().all();
@@ -304,9 +348,53 @@ public final class TakeOver {
         }
 
         @Override
+        public Future<Long> tierClaim() {
+            if (tierClaim.failed()) {
+                tierClaim = Succession.claimTier(this);
+            }
+            return tierClaim;
+        }
+
+        @Override
+        public Future<?> continueTerm() {
+            if (vouched.result().isPresent() && tenure.isUnsafe()) {
+                return Future.succeededFuture();
+            }
+            TermNote last = vouched.result()
+                    .flatMap(left -> TermNote.parse(left.note()))
+                    .orElse(null);
+            if (last == null) {
+                return Future.failedFuture("Redis names no term");
+            }
+            Future<Boolean> hasEnded =
+                    liveLog.predecessor().hasStopped() ? Future.succeededFuture(true) : refuses.apply(last.url());
+            return hasEnded.compose(ended -> {
+                if (ended && term == null) {
+                    term = last.term().continuedBy(epoch, data.id());
+                }
+                return ended ? Future.succeededFuture() : Future.failedFuture("the last owner may only be paused");
+            });
+        }
+
+        @Override
+        public Future<?> waitForTier(Future<?> claim) {
+            return wait.next(claim, vouched.result().isPresent() && !liveLog.isFenced());
+        }
+
+        @Override
+        public Future<?> inheritVoucher() {
+            wait.end();
+            if (tierClaim.succeeded() && tierClaim.result() > epochInRedis()) {
+                vouched = Future.succeededFuture(Optional.empty());
+            }
+            return vouched.result()
+                    .<Future<?>>map(left -> Future.all(noteEpoch(), voucher.inherit(left, note())))
+                    .orElseGet(Future::succeededFuture);
+        }
+
+        @Override
         public Future<Boolean> isInterim(Future<?> claim) {
-            tierClaim = claim;
-            if (isPrepared() || !vouched.result() || reserved.result().isEmpty()) {
+            if (isPrepared() || vouched.result().isEmpty() || reserved.result().isEmpty()) {
                 return Future.succeededFuture(false);
             }
             boolean isLarge = known.result().size() + ends.result().size() / IDLE_PER_FOLDER > FETCHED_MAX;
@@ -340,12 +428,13 @@ public final class TakeOver {
         @Override
         public Future<?> claimTier(boolean mustBeUsed) {
             return TierStart.onWorker(vertx, () -> {
-                if (mustBeUsed && seen.isEmpty()) {
-                    throw noTier();
-                }
-                owner.result().succeed(seen);
-                return seen;
-            });
+                        if (mustBeUsed && seen.isEmpty()) {
+                            throw noTier();
+                        }
+                        owner.result().succeed(seen);
+                        return owner.result().term();
+                    })
+                    .andThen(begun -> term = begun.succeeded() ? begun.result() : term);
         }
 
         @Override

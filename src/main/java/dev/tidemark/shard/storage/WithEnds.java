@@ -39,8 +39,11 @@ public final class WithEnds extends WithTier {
     private final JournalHolds holds;
     private final TierRules rules;
 
-    /** @param epoch number of this owner */
-    public WithEnds(Ground ground, long epoch) {
+    /**
+     * @param epoch number of this owner
+     * @param note for the next owner, who finds it in the voucher
+     */
+    public WithEnds(Ground ground, long epoch, String note) {
         super(ground);
         records = new RedisRecords(
                 ground,
@@ -49,7 +52,7 @@ public final class WithEnds extends WithTier {
                 this::removeFromTier,
                 stream -> Future.succeededFuture(tier.isPurging(stream)));
         retelling = new Retelling(ground, records, this::streams);
-        ends = new EndNotes(ground.liveLog().ends(), epoch, new ForEnds(), CallerContext.of(ground.vertx()));
+        ends = new EndNotes(ground.liveLog().ends(), epoch, note, new ForEnds(), CallerContext.of(ground.vertx()));
         holds = new JournalHolds(ground.liveLog());
         TierRules ofTier = super.rules();
         rules = new TierRules(
@@ -245,8 +248,7 @@ public final class WithEnds extends WithTier {
 
         @Override
         public Future<Void> retell() {
-            // A Redis that has lost the voucher may have lost the claim of a successor too.
-            return tier.checkForSuccessor().compose(none -> retelling.run());
+            return retelling.run();
         }
 
         @Override

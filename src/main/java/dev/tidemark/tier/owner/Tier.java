@@ -96,17 +96,6 @@ public final class Tier {
         return objects.newestUploaded;
     }
 
-    /** Fails if a later server has claimed the tier, but not if the tier is away. Blocks, on the thread of {@link #upload}. */
-    public void checkForSuccessor() throws IOException {
-        try {
-            objects.look.now();
-        } catch (IOException e) {
-            if (owner.isFenced()) {
-                throw e;
-            }
-        }
-    }
-
     /** True if a shard's stream was deleted, as far as its {@link Tombstones} still tell. Blocks. */
     public boolean hasTombstone(StreamId stream) throws IOException {
         return objects.hasTombstone(stream);

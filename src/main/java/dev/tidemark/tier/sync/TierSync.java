@@ -436,14 +436,6 @@ public final class TierSync {
                 .orElse(Future.succeededFuture(true));
     }
 
-    /** See {@link Tier#checkForSuccessor}. */
-    public Future<?> checkForSuccessor() {
-        return uploads.call(() -> {
-            tier.checkForSuccessor();
-            return this;
-        });
-    }
-
     /** See {@link Tier#hasTombstone}. */
     public Future<Boolean> hasTombstone(StreamId stream) {
         return uploads.call(() -> tier.hasTombstone(stream));

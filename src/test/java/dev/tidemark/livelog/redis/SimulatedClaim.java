@@ -1,10 +1,13 @@
 package dev.tidemark.livelog.redis;
 
+import dev.tidemark.livelog.LiveLog;
 import dev.tidemark.livelog.LiveLogException;
 import dev.tidemark.livelog.LiveLogKeys;
+import dev.tidemark.runtime.CallerContext;
 import dev.tidemark.runtime.Clock;
 import io.vertx.core.Future;
 import io.vertx.core.Vertx;
+import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 
 /** The real {@link PrefixOwner} and {@link Lease} of a shard. Beats cross the network; Redis responds at once to a connection's check. */
@@ -33,9 +36,13 @@ public final class SimulatedClaim {
 
     private final PrefixOwner owner;
     private final Lease lease;
+    /** Null if time stands still. */
+    private final Vertx vertx;
+
     private Runnable endBeats = () -> {};
 
-    public SimulatedClaim(PrefixOwner owner, Clock clock) {
+    public SimulatedClaim(PrefixOwner owner, Vertx vertx, Clock clock) {
+        this.vertx = vertx;
         this.owner = owner;
         lease = new Lease(owner, clock);
     }
@@ -51,7 +58,7 @@ public final class SimulatedClaim {
     }
 
     /** @param beat calls {@link #beat} */
-    public void keepLease(Vertx vertx, Supplier<Future<?>> beat) {
+    public void keepLease(Supplier<Future<?>> beat) {
         long timer = lease.keep(vertx, beat);
         endBeats = () -> vertx.cancelTimer(timer);
     }
@@ -60,9 +67,38 @@ public final class SimulatedClaim {
         return lease.renew(() -> owner.beat(new Connection(link)));
     }
 
-    public void close() {
+    /** @param beat calls {@link #beat} */
+    public Future<Void> replacePredecessor(Supplier<Future<Void>> beat) {
+        owner.dropPredecessor();
+        return afterBeat(beat);
+    }
+
+    private Future<Void> afterBeat(Supplier<Future<Void>> write) {
+        Future<Void> written = lease.afterBeat(write);
+        return vertx == null ? written : CallerContext.of(vertx).here(written);
+    }
+
+    /** @param release calls {@link #release} */
+    public Future<?> close(Supplier<Future<Void>> release) {
         owner.close();
         endBeats.run();
+        if (owner.isTaken()) {
+            return Future.succeededFuture();
+        }
+        Future<Void> released = afterBeat(release);
+        return vertx == null ? released : released.timeout(RedisLiveLog.RELEASE_MS, TimeUnit.MILLISECONDS);
+    }
+
+    public Future<Void> release(Link link) {
+        return owner.release(new Connection(link));
+    }
+
+    public LiveLog.Predecessor predecessor() {
+        return owner.predecessor();
+    }
+
+    public boolean waitsForTier() {
+        return owner.waitsForWitness();
     }
 
     public boolean isTaken() {
@@ -81,7 +117,13 @@ public final class SimulatedClaim {
         return owner.othersClaim();
     }
 
-    private record Connection(Link link) implements PrefixOwner.Commands {
+    private final class Connection implements PrefixOwner.Commands {
+        private final Link link;
+
+        Connection(Link link) {
+            this.link = link;
+        }
+
         private <T> Future<T> atOnce(Supplier<T> command) {
             return link.isOpen()
                     ? Future.succeededFuture(command.get())
@@ -120,6 +162,11 @@ public final class SimulatedClaim {
         }
 
         @Override
+        public Future<String> run() {
+            return atOnce(link::run);
+        }
+
+        @Override
         public Future<String> replace(String found, String value) {
             return atOnce(() -> writeIf(found.equals(link.owner()), value));
         }
@@ -151,7 +198,12 @@ public final class SimulatedClaim {
 
         @Override
         public Future<?> pause(long ms) {
-            return Future.failedFuture("a chosen owner watches no beat");
+            return vertx == null ? Future.succeededFuture() : vertx.timer(ms);
+        }
+
+        @Override
+        public Future<Void> within(long ms, Future<Void> step) {
+            return step.isComplete() ? step : CallerContext.of(vertx).here(step).timeout(ms, TimeUnit.MILLISECONDS);
         }
     }
 }

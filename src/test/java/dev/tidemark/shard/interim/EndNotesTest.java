@@ -27,6 +27,7 @@ class EndNotesTest {
     private final EndNotes notes = new EndNotes(
             new FakePrefix(new FakeLiveLog(), new FakePrefix.Reported(), 1, null).ends(),
             1,
+            "",
             new HeldShard(),
             Promise::promise);
     private Position inTier = Position.ZERO;

@@ -1,0 +1,78 @@
+package dev.tidemark.shard.state;
+
+import dev.tidemark.livelog.LiveLogException;
+import dev.tidemark.runtime.Clock;
+import io.vertx.core.Future;
+import io.vertx.core.Promise;
+import io.vertx.core.Vertx;
+import java.util.concurrent.TimeUnit;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** A start's wait for its claim in the tier. Written on the start's context; any thread reads. */
+final class ClaimWait {
+    private static final Logger LOG = LoggerFactory.getLogger(ClaimWait.class);
+
+    private static final long ATTEMPT_MS = 1_000;
+
+    /** Time after which a start gives up, so that a node that reaches the tier can try. */
+    private static final long GIVE_UP_MS = 10_000;
+
+    private final Vertx vertx;
+    private final Clock clock;
+    private long beganNs;
+    private int attempts;
+    private volatile boolean waits;
+    private volatile boolean isOver;
+
+    ClaimWait(Vertx vertx, Clock clock) {
+        this.vertx = vertx;
+        this.clock = clock;
+    }
+
+    /** True if the start waits for the tier, or has failed for want of it. */
+    boolean waits() {
+        return waits && !isOver;
+    }
+
+    /** Notes that the owner may serve. */
+    void end() {
+        isOver = true;
+    }
+
+    /**
+     * Completes when the next attempt is due. Fails with the claim if the start should give up.
+     *
+     * @param mayRetry false if the start has nothing that another start would lack
+     */
+    Future<Void> next(Future<?> claim, boolean mayRetry) {
+        if (attempts++ == 0) {
+            beganNs = clock.monotonicNs();
+        }
+        boolean isLast = !mayRetry || clock.monotonicNs() - beganNs >= TimeUnit.MILLISECONDS.toNanos(GIVE_UP_MS);
+        Promise<Void> due = Promise.promise();
+        claim.onFailure(failure -> {
+            if (failure instanceof LiveLogException) {
+                due.tryFail(failure);
+            } else if (isLast && due.tryFail(failure)) {
+                waits = true;
+            }
+        });
+        vertx.setTimer(ATTEMPT_MS, timer -> {
+            if (!isOver && !claim.succeeded() && !due.future().failed()) {
+                report(claim);
+            }
+            due.tryComplete();
+        });
+        return due.future();
+    }
+
+    private void report(Future<?> claim) {
+        if (!waits) {
+            waits = true;
+            LOG.warn(
+                    "the take-over of a shard waits for its claim in object storage: {}",
+                    claim.failed() ? claim.cause().getMessage() : "no response yet");
+        }
+    }
+}

@@ -1,0 +1,27 @@
+package dev.tidemark.shard.state;
+
+import dev.tidemark.tier.Term;
+import java.util.List;
+import java.util.Optional;
+
+/**
+ * The note in a voucher: the last owner that had the right to serve, and its term.
+ *
+ * <pre>
+ *   &lt;cluster.url&gt; &lt;name of the claim&gt; &lt;heir&gt;…
+ * </pre>
+ *
+ * @param url refuses connections once that owner's process has ended
+ */
+record TermNote(String url, Term term) {
+    static Optional<TermNote> parse(String text) {
+        List<String> words = List.of(text.split(" ", -1));
+        return words.size() < 2
+                ? Optional.empty()
+                : Optional.of(new TermNote(words.get(0), new Term(words.get(1), words.subList(2, words.size()))));
+    }
+
+    String text() {
+        return (url + " " + term.claim() + " " + String.join(" ", term.heirs())).strip();
+    }
+}
