@@ -185,6 +185,14 @@ public final class Backup {
                         head.id(), head.settings(), head.createdMs(), false, null, head.revision(), null, null)));
     }
 
+    /** Notes that a spread stream was deleted during this run. Without any cut it is marked as deleted, because a restore would find damage. */
+    void spreadIsGone(StreamId stream) throws IOException {
+        ObjectStore.Stored record = known(StreamObjects.of(stream)).record;
+        if (record != null && BackupCut.newest(store, stream) == null) {
+            bury(RecordText.parse(StreamObjects.text(store, record)));
+        }
+    }
+
     /** Notes that every member of a spread stream is there up to a cut. A cut never goes back. */
     public void cut(StreamId stream, BackupCut cut) throws IOException {
         BackupCut before = BackupCut.newest(store, stream);

@@ -96,9 +96,10 @@ public final class BackupJob {
      * Copies a stream and its journals. The stream goes first, so that a history that has branched leaves the groups in the backup alone. It
      * goes again after new records, so that no group or checkpoint has passed an event that the backup lacks.
      */
-    private void backUp(Listed listed, Backup backup) {
+    private void backUp(Listed listed, Backup backup) throws IOException {
         StreamName name = listed.id().name();
         Copy stream = new Copy(new Part(listed.id(), BackupSource.WHOLE), listed.members(), backup);
+        int failedBefore = failures;
         if (attempt(name, stream)) {
             long before = bytesStored;
             attempt(name.journal(), () -> backUpJournal(name.journal(), BackupSource.WHOLE, backup));
@@ -109,6 +110,8 @@ public final class BackupJob {
                 attempt(name, stream);
             }
             stream.report();
+        } else if (failures == failedBefore && listed.members() > 1) {
+            backup.spreadIsGone(listed.id());
         }
     }
 

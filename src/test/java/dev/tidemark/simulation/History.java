@@ -170,18 +170,23 @@ final class History {
                     seeFinish(event.id(), end);
                     continue;
                 }
-                String text = new String(event.payload(), StandardCharsets.UTF_8);
-                Sent known = sent.get(Long.parseLong(text, text.indexOf(':') + 1, text.indexOf(','), 10));
-                world.check(
-                        known != null && Arrays.equals(known.payload, event.payload()),
-                        "%s has an event that nobody sent: %s",
-                        id,
-                        text);
-                place(known, event.id());
+                place(sent(event), event.id());
                 ids.add(event.id());
             }
         }
         return ids;
+    }
+
+    /** Finds an event among those that clients have sent, and compares its bytes. */
+    Sent sent(Event event) {
+        String text = new String(event.payload(), StandardCharsets.UTF_8);
+        Sent known = sent.get(Long.parseLong(text, text.indexOf(':') + 1, text.indexOf(','), 10));
+        world.check(
+                known != null && Arrays.equals(known.payload, event.payload()),
+                "%s has an event that nobody sent: %s",
+                id,
+                text);
+        return known;
     }
 
     private void seeFinish(Position at, Finish end) {

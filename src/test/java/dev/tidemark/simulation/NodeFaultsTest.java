@@ -355,7 +355,7 @@ class NodeFaultsTest {
     void aRestoreIntoMoreShardsHasGapsThatNeverMove() throws Exception {
         NodeScene.play(scene -> {
             List<History> streams = List.of(scene.create(PLAIN), scene.create(SPREAD));
-            scene.operator().restoreAfter(() -> streams.forEach(stream -> scene.appendToEach(stream, 1)), streams, 4);
+            scene.backups().restoreAfter(() -> streams.forEach(stream -> scene.appendToEach(stream, 1)), 4);
             scene.settle();
             streams.forEach(scene::checkWhole);
             List<Gap> first = scene.shards().gaps(SPREAD);

@@ -116,6 +116,10 @@ record NodeScene(ShardScene shards, World world, Site site, Writers writers, Rea
         world.links.isolate(node.machine);
     }
 
+    Backups backups() {
+        return new Backups(world, site, shards.model, writers);
+    }
+
     Follower follower(History stream) {
         return new Follower(world, site, stream);
     }

@@ -2,42 +2,28 @@ package dev.tidemark.simulation;
 
 import dev.tidemark.backend.Backend;
 import dev.tidemark.backend.ClusterAdmin;
-import dev.tidemark.cluster.init.ClusterInit;
-import dev.tidemark.cluster.init.ClusterRestore;
 import dev.tidemark.event.Event;
 import dev.tidemark.event.Finding;
-import dev.tidemark.event.StoredFormat;
-import dev.tidemark.event.id.Position;
 import dev.tidemark.event.id.Problem;
 import dev.tidemark.event.id.StreamName;
 import dev.tidemark.livelog.FakeTable;
 import dev.tidemark.read.Seam;
-import dev.tidemark.read.StreamCopy;
 import dev.tidemark.read.Verification;
 import dev.tidemark.runtime.CallerContext;
 import dev.tidemark.server.ClusterNode;
 import dev.tidemark.simulation.machine.World;
 import dev.tidemark.stream.LiveStream;
-import dev.tidemark.tier.Backup;
-import dev.tidemark.tier.BackupCut;
-import dev.tidemark.tier.MemoryStore;
 import io.vertx.core.Future;
 import io.vertx.core.Vertx;
-import io.vertx.core.buffer.Buffer;
 import io.vertx.core.json.JsonObject;
-import java.io.ByteArrayInputStream;
-import java.io.IOException;
 import java.net.ConnectException;
-import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.IntSummaryStatistics;
-import java.util.LinkedHashMap;
 import java.util.List;
-import java.util.Map;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 
-/** The operator of a cluster: asks for its status, drains nodes, checks streams, and restores backups. Plays the HTTP between the nodes. */
+/** The operator of a cluster: asks for its status, drains nodes, and checks streams. Plays the HTTP between the nodes. */
 record Operator(World world, Site site, Model model) implements ClusterAdmin.Peers {
     private <T> Future<T> ask(String what, Function<ClusterNode.Parts, Future<T>> request) {
         Owner.OfNode via = (Owner.OfNode) site.any();
@@ -179,96 +165,5 @@ record Operator(World world, Site site, Model model) implements ClusterAdmin.Pee
         Future<T> response = site.send(site.shardOf(name, member), "a look at " + name, request);
         world.check(site.owner.await("a look", response), "%s fails: %s", name, response);
         return response.result();
-    }
-
-    // ---- backups
-
-    /** Makes a backup, and lets clients go on. Then loses the nodes, Redis and the tier, and starts new nodes from the backup. */
-    void restoreAfter(Runnable traffic, List<History> streams, int shards) throws IOException {
-        MemoryStore saved = new MemoryStore();
-        Map<History, Position> cuts = new LinkedHashMap<>();
-        List<String> holes = saveAll(streams, saved, cuts);
-        if (!holes.isEmpty() && holes.stream().allMatch(hole -> hole.startsWith(StreamKind.AGING.stream + " "))) {
-            // Retention has overtaken the backup, which says so.
-            saved = new MemoryStore();
-            holes = saveAll(streams, saved, cuts);
-        }
-        world.check(holes.isEmpty(), "the backup has holes: %s", holes);
-        traffic.run();
-        site.awaitResponses();
-        site.killAll();
-        // Commands that are under way reach the old Redis.
-        world.time.run(1_000);
-        world.note("a restore");
-        MemoryStore tier = new MemoryStore();
-        var unused = new ClusterRestore(
-                        saved,
-                        tier,
-                        new ClusterInit.Options("backup", "simulated", shards, false, true),
-                        site.owner.machine.remains(),
-                        world::comment)
-                .run();
-        world.emptyRedis();
-        world.addShards(shards);
-        world.folders.values().forEach(Map::clear);
-        tier.objects.forEach((name, bytes) -> {
-            int folder = name.startsWith("shard-") ? name.indexOf('/') + 1 : 0;
-            world.folders.get(name.substring(0, folder)).put(name.substring(folder), bytes);
-        });
-        site.plan.settings().put("cluster.shards", Integer.toString(shards));
-        model.restore(cuts);
-        site.start();
-    }
-
-    /** Notes each stream's cut, and gives the holes that the backup reports. */
-    private List<String> saveAll(List<History> streams, MemoryStore to, Map<History, Position> cuts)
-            throws IOException {
-        Backup backup = Backup.open(to);
-        for (History stream : streams) {
-            cuts.put(stream, save(stream, backup));
-        }
-        return backup.holes();
-    }
-
-    private Position save(History stream, Backup backup) throws IOException {
-        StreamName name = stream.kind.stream;
-        Position cut = atOwner(name, 0, backend -> backend.folds().foldNow(name));
-        List<BackupCut.Member> ends = new ArrayList<>();
-        boolean isSpread = stream.kind.members() > 1;
-        for (int index = 0; index < stream.kind.members(); index++) {
-            int member = index;
-            Function<Position, StreamCopy> after = from -> atOwner(
-                            name,
-                            member,
-                            backend -> (isSpread ? backend.of(name, member) : backend)
-                                    .reads()
-                                    .copy(name, from))
-                    .inFormat(StoredFormat.newest());
-            StreamCopy first = after.apply(Position.ZERO);
-            String record = atOwner(name, member, backend -> first.record());
-            if (isSpread && member == 0) {
-                backup.spreadRecord(stream.id, record);
-            }
-            Backup part = isSpread ? backup.member(member) : backup;
-            part.record(stream.id, record);
-            for (long added = 1; added > 0; ) {
-                StreamCopy copy = after.apply(part.through(stream.id));
-                added = part.add(
-                        stream.id,
-                        new ByteArrayInputStream(atOwner(name, member, backend -> segment(copy, Buffer.buffer()))));
-            }
-            ends.add(new BackupCut.Member(part.through(stream.id), List.of()));
-        }
-        if (isSpread) {
-            backup.cut(stream.id, new BackupCut(cut, ends));
-        }
-        return cut;
-    }
-
-    private static Future<byte[]> segment(StreamCopy copy, Buffer bytes) {
-        return copy.next()
-                .compose(piece -> piece.length == 0
-                        ? Future.succeededFuture(bytes.getBytes())
-                        : segment(copy, bytes.appendBytes(piece)));
     }
 }

@@ -25,7 +25,7 @@ import java.util.stream.Stream;
 /**
  * Runs a real server, or real nodes, on real files and {@link SimulatedMachine}s. A seed draws a {@link Plan}, the clients' requests, the {@link Faults} and
  * the order of all tasks. The {@link Model} checks each response. In the end all faults heal, everything is read, and everything is deleted.
- * A single server that has lost nothing then gets a {@link SpoiledFile}. Some clusters are restored from a backup.
+ * A single server that has lost nothing then gets a {@link SpoiledFile}. {@link Backups} are made all along, and some runs end with a restore.
  *
  * <p>{@link Races} let requests and faults overtake jobs, but only at their points, so no data race shows. The fake Redis runs no Lua. There are no ports, and no adopted streams.
  */
@@ -45,6 +45,7 @@ final class ShardSimulation {
     private final Consumers consumers;
     private final Sequences sequences;
     private final Operator operator;
+    private final Backups backups;
     private final List<CollectionClient> collections;
     private final List<ErasingClient> erasers;
     private final Races races;
@@ -62,6 +63,7 @@ final class ShardSimulation {
         consumers = new Consumers(world, site, model);
         sequences = new Sequences(world, site, model);
         operator = new Operator(world, site, model);
+        backups = new Backups(world, site, model, writers);
         collections = plan.streams().stream()
                 .map(kind -> kind.stream.value().substring(0, 1))
                 .distinct()
@@ -107,6 +109,7 @@ final class ShardSimulation {
                 if (plan.young() && world.oneIn(STEPS / 2)) {
                     world.collectGarbage();
                 }
+                backups.atTimes(this::request, this::step, () -> pause(0));
             }
             for (History stream : streams()) {
                 if (stream.kind != StreamKind.LARGE && world.oneIn(stream.kind == StreamKind.STRIPED ? 3 : 40)) {
@@ -127,6 +130,7 @@ final class ShardSimulation {
                 streams().forEach(readers::read);
             }
             readEverything();
+            backups.complete();
             collections.forEach(CollectionClient::end);
             for (ErasingClient eraser : erasers) {
                 eraser.end();
@@ -134,10 +138,10 @@ final class ShardSimulation {
             if (plan.inCluster()) {
                 operator.checkPlacement();
                 operator.checkStreams(streams());
-                if (!streams().isEmpty() && world.faultDice.oneIn(4)) {
-                    operator.restoreAfter(this::burst, streams(), plan.shards() == 3 ? 4 : plan.shards());
-                    readEverything();
-                }
+            }
+            if (!streams().isEmpty() && world.faultDice.oneIn(4)) {
+                backups.restoreAfter(this::burst, plan.shards() == 3 ? 4 : plan.shards());
+                readEverything();
             }
             deleteEverything();
             if (!plan.inCluster() && plan.loss() == Plan.Loss.NOTHING) {

@@ -77,6 +77,9 @@ final class Site {
     /** A node that gets all requests, as from clients that take it for the owner of each shard; null if there is none. */
     Owner misledTo;
 
+    /** Number of processes that were cleared away. Each may have taken requests with it. */
+    long kills;
+
     /** False if a script chooses all faults. */
     boolean killsStarts = true;
 
@@ -377,6 +380,7 @@ final class Site {
         world.note(losesPower ? "the machine stops" : "the process ends");
         process.machine.end(losesPower);
         processes.remove(process);
+        kills++;
         open.clear();
         startedMs = world.time.elapsedMs();
         world.bootId += losesPower ? 1 : 0;

@@ -1,0 +1,343 @@
+package dev.tidemark.simulation;
+
+import dev.tidemark.archive.format.Excerpt;
+import dev.tidemark.catalog.StreamRecord;
+import dev.tidemark.event.Event;
+import dev.tidemark.event.Finish;
+import dev.tidemark.event.StoredFormat;
+import dev.tidemark.event.id.Gap;
+import dev.tidemark.event.id.Position;
+import dev.tidemark.event.id.StreamId;
+import dev.tidemark.event.id.StreamName;
+import dev.tidemark.event.settings.Setting;
+import dev.tidemark.keeper.KeeperStream;
+import dev.tidemark.simulation.machine.World;
+import dev.tidemark.tier.BackupSource;
+import dev.tidemark.tier.BackupSource.Part;
+import dev.tidemark.tier.MemberStore;
+import dev.tidemark.tier.ObjectStore;
+import dev.tidemark.tier.Restore;
+import dev.tidemark.tier.StreamObjects;
+import dev.tidemark.tier.TierListing;
+import dev.tidemark.tier.segment.Segment;
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.util.Collection;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.function.UnaryOperator;
+import java.util.stream.Stream;
+
+/**
+ * The things that one run of a backup owes, noted before it begins. The {@link Model} knows the streams of {@link Writers}. For journals,
+ * collections and other streams, the state of their owners counts.
+ */
+final class BackupPromises {
+    /** A stream, a member or a journal in its owner's memory. */
+    private record Seen(StreamRecord record, Position end) {}
+
+    /** The things that clients knew of a stream. */
+    private record Due(Set<Position> events, long setting, Position finish, boolean isGone) {}
+
+    /**
+     * The words of the backup about itself.
+     *
+     * @param incomplete the streams that the last run hasn't completed
+     * @param holes the streams for which any run has reported a hole
+     */
+    record Claims(Set<String> incomplete, Set<String> holes) {}
+
+    private final World world;
+    private final Site site;
+    private final Model model;
+    private final BackupStore store;
+    private final Set<String> objectsBefore;
+    private final long losses;
+    private final Map<Part, Seen> seen;
+    private final Map<History, Due> due = new LinkedHashMap<>();
+
+    BackupPromises(World world, Site site, Model model, BackupStore store) {
+        this.world = world;
+        this.site = site;
+        this.model = model;
+        this.store = store;
+        objectsBefore = new TreeSet<>(store.objects.keySet());
+        losses = model.losses();
+        seen = look();
+        for (History stream : model.all()) {
+            Position through = stream.kind.hasWindow()
+                    ? Position.max(stream.sealed, Position.max(stream.settled, stream.folded))
+                    : Position.MAX;
+            due.put(
+                    stream,
+                    new Due(
+                            new TreeSet<>(stream.events.headMap(through, true).keySet()),
+                            stream.setting,
+                            stream.finish,
+                            stream.isGone));
+        }
+    }
+
+    /** Notes events that a group has passed before its journal is copied. The backup must have those too. */
+    void passed(History stream, Collection<Position> events) {
+        if (due.containsKey(stream)) {
+            due.get(stream).events.addAll(events);
+        }
+    }
+
+    private Map<Part, Seen> look() {
+        Map<Part, Seen> all = new LinkedHashMap<>();
+        for (int shard = 0; shard < site.plan.shards(); shard++) {
+            for (var live : site.shard(shard).streams().list(List.of(""), "", 1_000)) {
+                StreamName name = live.id().name();
+                int members = live.settings().spread();
+                for (int member = 0; member < members; member++) {
+                    see(name, members > 1 ? member : BackupSource.WHOLE, all);
+                    see(name.checkpoints(), members > 1 ? member : BackupSource.WHOLE, all);
+                }
+                see(name.journal(), BackupSource.WHOLE, all);
+            }
+        }
+        return all;
+    }
+
+    private void see(StreamName name, int member, Map<Part, Seen> all) {
+        if (site.shard(site.shardOf(name.owner(), Math.max(0, member)))
+                        .streams()
+                        .find(name)
+                instanceof KeeperStream stream) {
+            Position end =
+                    stream.settings().arrivesInOrder() && !stream.hasLossAtEnd() ? stream.newestKnown() : Position.ZERO;
+            all.put(new Part(stream.id(), member), new Seen(stream.record(), end));
+        }
+    }
+
+    /** The parts that were there before the run, and still are. */
+    private List<Part> staying() {
+        return seen.keySet().stream().filter(look()::containsKey).toList();
+    }
+
+    /** @param before the streams of an earlier restore of the same store */
+    void checkRestored(
+            Map<StreamName, RestoredStream> restored, Map<StreamName, RestoredStream> before, Claims claims) {
+        List<Part> staying = staying();
+        for (RestoredStream stream : restored.values()) {
+            checkSound(stream, claims);
+            RestoredStream earlier = before.get(stream.record().id().name());
+            if (earlier != null && earlier.record().id().equals(stream.record().id())) {
+                checkKeeps(earlier, stream);
+            }
+        }
+        due.forEach((stream, owed) -> {
+            RestoredStream found = restored.get(stream.kind.stream);
+            boolean stays = staying.stream().anyMatch(part -> part.id().equals(stream.id))
+                    && (losses == model.losses() || !stream.mayBeGone);
+            boolean isComplete = stays && !claims.incomplete.contains(stream.kind.stream.value());
+            if (found == null || !found.record().id().equals(stream.id)) {
+                world.check(!isComplete, "the backup lacks %s", stream.id);
+            } else {
+                world.check(!owed.isGone || stream.mayReturn, "the backup brings %s back", stream.id);
+                checkEvents(stream, owed, found, isComplete);
+                if (isComplete) {
+                    checkState(stream, owed, found);
+                }
+            }
+        });
+    }
+
+    // ---- any backup, also an interrupted one
+
+    /** Checks that each gap has a cause, and that the record is no older than the events. */
+    private void checkSound(RestoredStream stream, Claims claims) {
+        StreamRecord record = stream.record();
+        StreamId id = record.id();
+        History known = id.name().isJournal() ? null : model.of(id.generation());
+        boolean hasHole = claims.holes.contains(id.name().value());
+        boolean mayHaveGap =
+                known == null ? model.hasLostData() || !record.fixed().arrivesInOrder() : known.mayHaveGap;
+        for (Gap gap : stream.gaps()) {
+            boolean hasCause = gap.reason() == Gap.Reason.EXPIRED
+                    ? id.name().isJournal()
+                            || record.settings().containsKey(Setting.ARCHIVE_MAX_AGE)
+                            || !gap.to().isAfter(record.erasure().through())
+                    : mayHaveGap
+                            || hasHole
+                            || !gap.to().isAfter(record.erasure().through());
+            world.check(hasCause, "the restored %s has a gap without a cause: %s", id, gap);
+        }
+        world.check(
+                stream.damage().isEmpty()
+                        || hasHole
+                        || claims.incomplete.contains(id.name().value()),
+                "the restore of %s finds %s",
+                id,
+                stream.damage());
+        world.check(
+                stream.events().isEmpty()
+                        || Finish.of(stream.events().lastEntry().getValue()) == null
+                        || record.storedFormat() >= StoredFormat.LIFETIMES,
+                "the restored record of %s doesn't allow for its finish",
+                id);
+    }
+
+    private void checkKeeps(RestoredStream earlier, RestoredStream stream) {
+        StreamId id = stream.record().id();
+        for (Position event : earlier.events().keySet()) {
+            world.check(
+                    stream.events().containsKey(event)
+                            || stream.record().erasure().covers(event)
+                            || (id.name().isJournal()
+                                    && event.isBefore(stream.events().firstKey())),
+                    "the backup of %s has lost %s",
+                    id,
+                    event);
+        }
+    }
+
+    // ---- the streams of the model
+
+    private void checkEvents(History stream, Due owed, RestoredStream found, boolean isComplete) {
+        for (Event event : found.events().values()) {
+            if (Finish.of(event) == null) {
+                History.Sent sent = stream.sent(event);
+                world.check(
+                        !sent.isRefused && sent.equals(stream.events.getOrDefault(event.id(), sent)),
+                        "the backup of %s has event %d at %s",
+                        stream.id,
+                        sent.number,
+                        event.id());
+            }
+        }
+        for (Position id : stream.events.keySet()) {
+            if (found.events().containsKey(id) || stream.maySilentlyLack(id)) {
+                continue;
+            }
+            boolean isPassed = id.isBefore(found.last());
+            world.check(
+                    stream.mayLack(id) || !(isPassed || (isComplete && owed.events.contains(id))),
+                    "the backup of %s lacks %s, which no fault has taken",
+                    stream.id,
+                    id);
+            world.check(
+                    !isPassed || found.gaps().stream().anyMatch(gap -> id.isAfter(gap.from()) && !id.isAfter(gap.to())),
+                    "the restored %s lacks %s outside the gaps %s",
+                    stream.id,
+                    id,
+                    found.gaps());
+        }
+    }
+
+    private void checkState(History stream, Due owed, RestoredStream found) {
+        long setting = (Long) found.record().settings().get(Setting.LIVE_MAX_EVENTS);
+        world.check(
+                losses != model.losses() || owed.setting == 0 || setting >= owed.setting * stream.kind.members(),
+                "the backup of %s has an old setting: %d",
+                stream.id,
+                setting);
+        world.check(
+                owed.finish == null || stream.mayHaveGap || found.last().equals(owed.finish),
+                "the backup of %s lacks its finish",
+                stream.id);
+    }
+
+    // ---- all streams, members and journals, if no fault has taken data during the run
+
+    /** Checks the records and the ends of the segments, which takes no restore. */
+    void checkObjects(Claims claims) throws IOException {
+        if (losses != model.losses()) {
+            return;
+        }
+        Map<Part, Restore.Backed> backed = backed();
+        List<Part> staying = staying();
+        backed.keySet().forEach(part -> checkIsWanted(part, staying, claims));
+        for (Part part : staying) {
+            StreamRecord record = seen.get(part).record;
+            Restore.Backed found = backed.get(part);
+            if (claims.incomplete.contains(part.id().name().owner().value())) {
+                continue;
+            }
+            world.check(found != null, "the backup lacks %s", part);
+            world.check(
+                    found.record().revision() >= record.revision(),
+                    "the backup has revision %d of the record of %s, and not %d",
+                    found.record().revision(),
+                    part,
+                    record.revision());
+            Position end = seen.get(part).end;
+            world.check(
+                    !found.segments().through().isBefore(end)
+                            || record.erasure().covers(end)
+                            || record.settings().containsKey(Setting.ARCHIVE_MAX_AGE),
+                    "the backup of %s ends at %s, before %s",
+                    part,
+                    found.segments().through(),
+                    end);
+            checkBlanks(part, record);
+        }
+    }
+
+    /** A stream or journal of an earlier run is marked as deleted once the server lacks it. */
+    private void checkIsWanted(Part part, List<Part> staying, Claims claims) {
+        StreamId id = part.id();
+        StreamName owner = id.name().owner();
+        boolean isOld = part.member() == BackupSource.WHOLE
+                && objectsBefore.stream()
+                        .anyMatch(name -> name.startsWith(StreamObjects.of(id).folder()));
+        boolean isThere = Stream.concat(seen.keySet().stream(), look().keySet().stream())
+                .anyMatch(other -> other.id().equals(id));
+        boolean mayWait = id.name().isJournal()
+                && (claims.incomplete.contains(owner.value())
+                        || staying.stream().noneMatch(other -> other.id().name().equals(owner)));
+        world.check(!isOld || isThere || mayWait, "the backup keeps the deleted %s", id);
+    }
+
+    private ObjectStore folderOf(int member) {
+        return member == BackupSource.WHOLE ? store : new MemberStore(store, member);
+    }
+
+    private Map<Part, Restore.Backed> backed() throws IOException {
+        Map<Part, Restore.Backed> all = new LinkedHashMap<>();
+        for (int member = BackupSource.WHOLE; member < site.plan.shards(); member++) {
+            ObjectStore folder = folderOf(member);
+            for (Restore.Backed stream : new Restore(folder, restored -> {})
+                    .streams(TierListing.of(folder), UnaryOperator.identity(), record -> Long.MAX_VALUE)) {
+                all.put(new Part(stream.record().id(), member), stream);
+            }
+        }
+        return all;
+    }
+
+    /** No segment of this run has a payload that was erased before. */
+    private void checkBlanks(Part part, StreamRecord record) throws IOException {
+        if (record.erasure().isEmpty()) {
+            return;
+        }
+        ObjectStore folder = folderOf(part.member());
+        String prefix = folder instanceof MemberStore member ? member.folder() : "";
+        for (ObjectStore.Stored object : folder.list(StreamObjects.of(part.id()).folder())) {
+            if (StreamObjects.Range.of(object.name()) != null && !objectsBefore.contains(prefix + object.name())) {
+                Segment.open(folder, object).each(0, excerpts -> checkBlanks(excerpts, record));
+            }
+        }
+    }
+
+    private void checkBlanks(byte[] excerpts, StreamRecord record) {
+        Excerpt excerpt = new Excerpt();
+        for (int at = 0; at < excerpts.length; ) {
+            at = excerpt.load(excerpts, at);
+            excerpt.eachPart(one -> {
+                if (one.hasEvents() && record.erasure().covers(one.key())) {
+                    world.count("erased events in backups");
+                    world.check(
+                            !new String(one.payload(), StandardCharsets.UTF_8).contains("<<"),
+                            "the backup of %s gets the erased event %s",
+                            record.id(),
+                            one.key());
+                }
+            });
+        }
+    }
+}

@@ -1,0 +1,228 @@
+package dev.tidemark.simulation;
+
+import dev.tidemark.backend.Backend;
+import dev.tidemark.event.StoredFormat;
+import dev.tidemark.event.id.Gap;
+import dev.tidemark.event.id.Position;
+import dev.tidemark.event.id.Problem;
+import dev.tidemark.event.id.StreamName;
+import dev.tidemark.ingest.StreamInfo;
+import dev.tidemark.read.Seam;
+import dev.tidemark.read.StreamCopy;
+import dev.tidemark.simulation.machine.Dice;
+import dev.tidemark.simulation.machine.World;
+import dev.tidemark.tier.BackupSource;
+import io.vertx.core.AsyncResult;
+import io.vertx.core.Future;
+import io.vertx.core.buffer.Buffer;
+import java.io.ByteArrayInputStream;
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.UncheckedIOException;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.Comparator;
+import java.util.List;
+import java.util.function.Consumer;
+import java.util.function.Function;
+
+/**
+ * Plays the HTTP of one run of a backup. Each call blocks the backup alone: time passes, and other clients act before and during the request.
+ * Fault model: a process dies during a request, and a segment arrives cut short or with a changed byte.
+ */
+final class BackupRequests implements BackupSource {
+    /** Attempts of a request that gets no response, or a refusal that may pass. */
+    private static final int ATTEMPTS = 3;
+
+    private final World world;
+    private final Site site;
+    private final Dice dice;
+    private final Consumer<StreamName> meanwhile;
+    private final Consumer<StreamName> beforeFold;
+
+    /** True if the next segment may be spoiled on its way. The backup asks twice, so never two in a row are. */
+    private boolean maySpoil = true;
+
+    /**
+     * @param meanwhile lets other clients act; gets the stream that is being copied
+     * @param beforeFold learns of each stream or journal whose copy begins
+     */
+    BackupRequests(World world, Site site, Dice dice, Consumer<StreamName> meanwhile, Consumer<StreamName> beforeFold) {
+        this.beforeFold = beforeFold;
+        this.world = world;
+        this.site = site;
+        this.dice = dice;
+        this.meanwhile = meanwhile;
+    }
+
+    /** @throws IOException if a shard gives no list */
+    List<Listed> streams() throws IOException {
+        List<Listed> all = new ArrayList<>();
+        for (int number = 0; number < site.plan.shards(); number++) {
+            int shard = number;
+            for (StreamInfo stream : ask(shard, "list shard " + shard, () -> {}, backend -> list(backend, shard))) {
+                all.add(new Listed(
+                        stream.id(),
+                        stream.settings().spread(),
+                        stream.settings().isCollection()));
+            }
+        }
+        all.sort(Comparator.comparing(stream -> stream.id().name()));
+        return all;
+    }
+
+    private static Future<List<StreamInfo>> list(Backend backend, int shard) {
+        Backend part = backend.spreading() == null
+                ? backend
+                : backend.spreading().served().get(shard);
+        return part == null
+                ? Future.failedFuture(Problem.unavailable(Problem.Stored.NO, "the shard isn't here"))
+                : Future.succeededFuture(part.ingest().streams(List.of(""), "", 1_000));
+    }
+
+    @Override
+    public Position fold(Part part) throws IOException {
+        StreamName name = part.id().name();
+        beforeFold.accept(name);
+        return ask(
+                name,
+                part.member(),
+                "fold",
+                backend -> backend.folds()
+                        .foldNow(name)
+                        .map(watermark ->
+                                backend.ingest().stream(name).id().equals(part.id()) ? watermark : Position.ZERO));
+    }
+
+    @Override
+    public End end(Part part) throws IOException {
+        StreamName name = part.id().name();
+        Seam seam = ask(name, part.member(), "seam", backend -> backend.reads().seam(name));
+        return seam.generation().equals(part.id().generation())
+                ? new End(
+                        seam.frontier(),
+                        seam.losses().stream()
+                                .map(loss -> new Gap(loss.from(), loss.to(), Gap.Reason.LOST))
+                                .toList())
+                : new End(Position.ZERO, List.of());
+    }
+
+    @Override
+    public String record(Part part) throws IOException {
+        return record(part.id().name(), part.member());
+    }
+
+    private String record(StreamName name, int member) throws IOException {
+        return body(ask(
+                name,
+                member,
+                "record",
+                backend -> backend.reads()
+                        .copy(name, Position.ZERO)
+                        .compose(copy -> copy.record().transform(Future::succeededFuture))));
+    }
+
+    @Override
+    public String journalRecord(StreamName journal, int member) throws IOException {
+        try {
+            return record(journal, member);
+        } catch (IOException refused) {
+            if (Problem.isNotFound(refused.getCause())) {
+                return null;
+            }
+            throw refused;
+        }
+    }
+
+    @Override
+    public InputStream segment(Part part, Position after) throws IOException {
+        StreamName name = part.id().name();
+        byte[] segment = body(ask(
+                name,
+                part.member(),
+                "segment after " + after,
+                backend -> backend.reads()
+                        .copy(name, after)
+                        .compose(copy -> pieces(copy.inFormat(StoredFormat.newest()), Buffer.buffer())
+                                .transform(Future::succeededFuture))));
+        world.trace("< segment of " + name + ": " + (segment.length > 0));
+        return new ByteArrayInputStream(carried(segment));
+    }
+
+    /** A copy may fail in any way once its files have gone with their stream or their shard. */
+    private <T> T body(AsyncResult<T> read) throws IOException {
+        if (read.failed()) {
+            world.comment(read.cause().toString());
+            world.note("responses to a backup that break off");
+            throw new IOException("the response breaks off", read.cause());
+        }
+        return read.result();
+    }
+
+    private static Future<byte[]> pieces(StreamCopy copy, Buffer bytes) {
+        return copy.next()
+                .compose(piece -> piece.length == 0
+                        ? Future.succeededFuture(bytes.getBytes())
+                        : pieces(copy, bytes.appendBytes(piece)));
+    }
+
+    private byte[] carried(byte[] segment) {
+        boolean spoils = maySpoil && segment.length > 0 && dice.oneIn(12);
+        maySpoil = !spoils;
+        if (!spoils) {
+            return segment;
+        }
+        world.note("a segment of a backup is spoiled on its way");
+        int at = 1 + (int) (dice.nextDouble() * (segment.length - 1));
+        segment[at] ^= 0x10;
+        return dice.oneIn(3) ? Arrays.copyOf(segment, at) : segment;
+    }
+
+    @Override
+    public boolean isGone(StreamName stream) {
+        try {
+            var unused = ask(stream, WHOLE, "seam", backend -> backend.reads().seam(stream));
+            return false;
+        } catch (IOException | Unreachable refused) {
+            return Problem.isNotFound(refused.getCause());
+        }
+    }
+
+    private <T> T ask(StreamName name, int member, String what, Function<Backend, Future<T>> request)
+            throws IOException {
+        StreamName owner = name.owner();
+        meanwhile.accept(owner);
+        return ask(
+                site.shardOf(owner, Math.max(0, member)),
+                what + " of " + name + (member == WHOLE ? "" : " " + member),
+                () -> meanwhile.accept(owner),
+                backend -> request.apply(member == WHOLE ? backend : backend.of(owner, member)));
+    }
+
+    private <T> T ask(int shard, String what, Runnable during, Function<Backend, Future<T>> request)
+            throws IOException {
+        for (int attempt = 1; ; attempt++) {
+            Future<T> response = site.send(shard, "backup: " + what, request);
+            long kills = site.kills;
+            during.run();
+            if (site.kills == kills) {
+                site.ownerOf(shard).await(what, response);
+            }
+            if (response.succeeded()) {
+                return response.result();
+            }
+            if (response.cause() instanceof Problem problem
+                    && (attempt == ATTEMPTS || !problem.kind().retryable())) {
+                throw new IOException(problem.detail(), problem);
+            }
+            if (attempt == ATTEMPTS) {
+                throw new Unreachable(new IllegalStateException(what + " gets no response"));
+            }
+            try {
+                site.run(300);
+            } catch (IOException e) {
+                throw new UncheckedIOException(e);
+            }
+        }
+    }
+}

@@ -1,0 +1,354 @@
+package dev.tidemark.simulation;
+
+import dev.tidemark.archive.data.Disk;
+import dev.tidemark.cluster.init.ClusterInit;
+import dev.tidemark.cluster.init.ClusterRestore;
+import dev.tidemark.event.id.Position;
+import dev.tidemark.event.id.StreamId;
+import dev.tidemark.event.id.StreamName;
+import dev.tidemark.group.GroupId;
+import dev.tidemark.group.Groups;
+import dev.tidemark.group.Start;
+import dev.tidemark.group.Take;
+import dev.tidemark.server.OfflineRestore;
+import dev.tidemark.simulation.machine.Dice;
+import dev.tidemark.simulation.machine.World;
+import dev.tidemark.tier.BackupCheck;
+import dev.tidemark.tier.BackupJob;
+import dev.tidemark.tier.BackupRun;
+import dev.tidemark.tier.BackupSource;
+import dev.tidemark.tier.TierContents;
+import io.vertx.core.Future;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.concurrent.Callable;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.FutureTask;
+import java.util.function.Consumer;
+import java.util.function.Supplier;
+
+/**
+ * The operator who backs up again and again into one store, with the real {@link BackupJob}, while clients and faults go on. After each run
+ * the store is checked: see {@link BackupPromises}. As the manual advises, a new store begins when the server's history has branched.
+ */
+final class Backups {
+    /** A step of the rest of the simulation. */
+    interface Step {
+        void take() throws IOException;
+    }
+
+    /** Sends one request of a client. */
+    interface Request {
+        void send(StreamKind kind) throws IOException;
+    }
+
+    private static final String BRANCHED = "history differs";
+    private static final String HOLE = "no longer has the events";
+
+    private final World world;
+    private final Site site;
+    private final Model model;
+    private final Writers writers;
+    private final Dice dice;
+
+    /** False while no client may act. */
+    private boolean isBusy;
+
+    private BackupStore store = new BackupStore();
+    /** The streams for which a run into this store has reported a hole. */
+    private final Set<String> holes = new TreeSet<>();
+    /** The content of the store at its last restore. */
+    private Map<StreamName, RestoredStream> restored = Map.of();
+
+    Backups(World world, Site site, Model model, Writers writers) {
+        this.writers = writers;
+        this.world = world;
+        this.site = site;
+        this.model = model;
+        dice = world.dice("backups");
+    }
+
+    /**
+     * Makes a backup now and then. Some runs are killed.
+     *
+     * @param any a request, a pause or a fault
+     * @param look waits until all shards are served, and brings the model up to date
+     */
+    void atTimes(Request request, Step any, Step look) throws IOException {
+        if (!dice.oneIn(45)) {
+            return;
+        }
+        int requestsOneIn = dice.oneOf(List.of(3, 10, 1_000));
+        int stepsOneIn = dice.oneOf(List.of(25, 1_000));
+        store.writesLeft = dice.oneIn(5) ? dice.nextInt(12) : Integer.MAX_VALUE;
+        isBusy = true;
+        var unused = run(dice.oneIn(3), copied -> {
+            try {
+                for (StreamKind kind : site.plan.streams()) {
+                    if (kind.stream.equals(copied) && dice.oneIn(requestsOneIn)) {
+                        world.count("requests during a backup");
+                        look.take();
+                        History stream = model.look(kind);
+                        if (stream != null && dice.oneIn(3)) {
+                            writers.append(stream);
+                        } else {
+                            request.send(kind);
+                        }
+                    }
+                }
+                if (dice.oneIn(stepsOneIn)) {
+                    look.take();
+                    any.take();
+                }
+            } catch (IOException e) {
+                throw new UncheckedIOException(e);
+            }
+        });
+        isBusy = false;
+        look.take();
+    }
+
+    /** Makes a backup while nothing fails. It must be complete, at the latest in a new store. */
+    void complete() throws IOException {
+        world.check(run(true, name -> {}) || run(true, name -> {}), "no backup is complete without a fault");
+    }
+
+    /**
+     * Runs the command once, and checks the store. True if the command succeeds.
+     *
+     * @param restores true if the check includes a restore, which takes longer than the backup. An interrupted run always gets one
+     */
+    boolean run(boolean restores, Consumer<StreamName> meanwhile) throws IOException {
+        site.run(0);
+        world.note(store.objects.isEmpty() ? "first backups" : "later backups");
+        long beganMs = world.time.elapsedMs();
+        BackupPromises promises = new BackupPromises(world, site, model, store);
+        BackupRequests requests = new BackupRequests(world, site, dice, meanwhile, name -> {
+            if (isBusy) {
+                overtake(name, promises);
+            }
+        });
+        List<String> notes = new ArrayList<>();
+        BackupJob job = new BackupJob(requests, store, new Notes(notes));
+        List<BackupSource.Listed> streams;
+        try {
+            streams = requests.streams();
+        } catch (IOException | BackupSource.Unreachable noList) {
+            return false;
+        }
+        boolean hasEnded = false;
+        try {
+            job.run(streams);
+            hasEnded = true;
+        } catch (BackupSource.Unreachable | BackupStore.Killed e) {
+            world.note("interrupted backups");
+        } catch (IOException refused) {
+            world.check(
+                    refused.getMessage().contains("has none of the")
+                            && streams.stream().noneMatch(stream -> isRestored(stream.id())),
+                    "the backup can't be used: %s",
+                    refused);
+            beginAnew();
+            return false;
+        }
+        boolean hasNote = store.objects.containsKey("unfinished-run.txt");
+        store.writesLeft = Integer.MAX_VALUE;
+        site.run(0);
+        notes.forEach(note -> checkNote(note, beganMs));
+        if (hasEnded || hasNote) {
+            check(
+                    promises,
+                    hasEnded && job.failures() == 0,
+                    restores
+                            || !hasEnded
+                            || notes.stream().anyMatch(note -> note.contains(HOLE) || note.contains(BRANCHED)));
+        }
+        if (notes.stream().anyMatch(note -> note.contains(BRANCHED))) {
+            beginAnew();
+        }
+        return hasEnded && job.failures() == 0;
+    }
+
+    /** At times, lets a group take a new event between the copies of a stream and of its journal. */
+    private void overtake(StreamName copied, BackupPromises promises) {
+        for (History stream : List.copyOf(model.all())) {
+            if (copied.equals(stream.kind.stream.journal()) && !stream.isGone && site.isServed() && dice.oneIn(5)) {
+                site.owner.await("an append", writers.append(stream));
+                GroupId group = new GroupId(stream.kind.stream, "overtaking");
+                Take all = new Take("worker", 100, 1 << 20, 0, List.of(), Take.Mode.PLAIN, dice.nextLong() | 1);
+                var take = site.call(
+                        "take " + group,
+                        backend -> backend.groups()
+                                .put(group, Start.EARLIEST, Map.of("on_gap", "continue"), Groups.Existing.KEEP)
+                                .compose(there -> backend.groups().take(group, all)));
+                if (take.succeeded() && take.result().generation().equals(stream.id.generation())) {
+                    world.count("takes during a backup");
+                    promises.passed(stream, stream.see(take.result().events()));
+                }
+            }
+        }
+    }
+
+    private boolean isRestored(StreamId id) {
+        return restored.values().stream()
+                .anyMatch(stream -> stream.record().id().equals(id));
+    }
+
+    private void beginAnew() {
+        store = new BackupStore();
+        holes.clear();
+        restored = Map.of();
+    }
+
+    /** Only retention makes a hole, and only a fault or a deletion keeps a stream from being copied. */
+    private void checkNote(String note, long beganMs) {
+        world.comment(note);
+        String name = note.replaceFirst("^member \\d+ of ", "").split(" ", 2)[0];
+        boolean wasReplaced = model.all().stream()
+                .anyMatch(stream -> note.contains(stream.kind.stream.value())
+                        && (stream.mayBeGone || stream.kind == StreamKind.EXPIRING)
+                        && (!stream.isGone || stream.changedMs >= beganMs));
+        if (note.contains(HOLE)) {
+            world.note("holes in backups");
+            holes.add(name);
+            world.check(name.equals(StreamKind.AGING.stream.value()), "without a cause, %s", note);
+        } else if (note.contains(BRANCHED)) {
+            world.note("backups of a branched history");
+            world.check(model.hasLostData() || wasReplaced, "without a cause, %s", note);
+        } else {
+            world.note("streams that a backup leaves out");
+            world.check(beganMs < site.calmSinceMs() || wasReplaced, "without a fault, %s", note);
+        }
+    }
+
+    private void check(BackupPromises promises, boolean hasSucceeded, boolean restores) throws IOException {
+        String warning = BackupRun.warning(store).orElse("");
+        world.check(!hasSucceeded || warning.isEmpty(), "after a complete backup there is a %s", warning);
+        List<String> unrecorded = new BackupCheck(store).unrecorded();
+        world.check(unrecorded.isEmpty(), "in the backup, %s", unrecorded);
+        var claims = new BackupPromises.Claims(new TreeSet<>(List.of(warning.split("[:,;] "))), holes);
+        promises.checkObjects(claims);
+        if (restores) {
+            Map<StreamName, RestoredStream> before = restored;
+            boolean hasStream = TierContents.of(store).streams().stream()
+                    .anyMatch(stream -> !stream.record().id().name().isHidden());
+            restored = hasStream ? offline(() -> RestoredStream.allOf(store, scratch())) : Map.of();
+            world.count("backups that were restored and read");
+            promises.checkRestored(restored, before, claims);
+        }
+    }
+
+    /** Waits for a command that needs no server. The simulation's own thread counts as an event loop, where no call may block. */
+    private static <T> T offline(Callable<T> command) {
+        FutureTask<T> result = new FutureTask<>(command);
+        new Thread(result, "restore").start();
+        try {
+            return result.get();
+        } catch (ExecutionException | InterruptedException e) {
+            throw new AssertionError("the restore fails: " + e.getCause(), e);
+        }
+    }
+
+    private Path scratch() {
+        return site.data.resolveSibling("restored");
+    }
+
+    private record Notes(List<String> all) implements BackupJob.Listener {
+        @Override
+        public void copying(StreamName name, long bytes) {}
+
+        @Override
+        public void copied(StreamId stream, Position through, long bytes) {}
+
+        @Override
+        public void note(String text) {
+            all.add(text);
+        }
+    }
+
+    // ---- restores
+
+    /** Makes a last backup, and lets clients go on. Then loses the processes, their disks, Redis and the tier, and starts from the backup. */
+    void restoreAfter(Runnable traffic, int shards) throws IOException {
+        if (!holes.isEmpty()) {
+            // A cluster refuses a backup with holes.
+            beginAnew();
+        }
+        List<Supplier<Future<?>>> repeats = model.all().stream()
+                .filter(stream -> !stream.isGone && !stream.kind.hasWindow())
+                .map(writers::withKey)
+                .toList();
+        repeats.forEach(append -> site.owner.await("an append", append.get()));
+        complete();
+        Map<History, Position> cuts = new LinkedHashMap<>();
+        for (History stream : model.all()) {
+            if (isRestored(stream.id)) {
+                cuts.put(stream, restored.get(stream.kind.stream).last());
+            }
+        }
+        List<String> groups = groups(cuts.keySet());
+        traffic.run();
+        site.awaitResponses();
+        site.killAll();
+        // Commands that are under way reach the old Redis.
+        world.time.run(1_000);
+        world.note(site.plan.inCluster() ? "restores of a cluster" : "restores of a server");
+        world.emptyRedis();
+        world.folders.values().forEach(Map::clear);
+        if (site.plan.inCluster()) {
+            restoreCluster(shards);
+        } else {
+            Path data = site.owner.machine.remains();
+            var unused = offline(() -> {
+                Disk.deleteTree(data);
+                return OfflineRestore.run(store, data, stream -> {}, progress -> {});
+            });
+        }
+        model.restore(cuts);
+        site.start();
+        world.check(world.time.runUntil(() -> !site.isInterim(), 60_000), "the restored shards get no archives");
+        List<String> now = groups(cuts.keySet());
+        world.check(now.equals(groups), "the restore has changed the groups from %s to %s", groups, now);
+        repeats.forEach(append -> site.owner.await("a repeated append", append.get()));
+    }
+
+    private void restoreCluster(int shards) throws IOException {
+        BackupStore tier = new BackupStore();
+        var unused = new ClusterRestore(
+                        store,
+                        tier,
+                        new ClusterInit.Options("backup", "simulated", shards, false, true),
+                        site.owner.machine.remains(),
+                        world::comment)
+                .run();
+        world.addShards(shards);
+        tier.objects.forEach((name, bytes) -> {
+            int folder = name.startsWith("shard-") ? name.indexOf('/') + 1 : 0;
+            world.folders.get(name.substring(0, folder)).put(name.substring(folder), bytes);
+        });
+        site.plan.settings().put("cluster.shards", Integer.toString(shards));
+    }
+
+    /** The groups of some streams, with the parts of their state that only consumers change. */
+    private List<String> groups(Set<History> streams) {
+        List<String> all = new ArrayList<>();
+        for (History stream : streams) {
+            var listed = site.call(
+                    "list the groups of " + stream.id,
+                    backend -> backend.groups().list(stream.kind.stream));
+            world.check(listed.succeeded(), "the groups of %s can't be listed: %s", stream.id, listed.cause());
+            listed.result()
+                    .forEach(group -> all.add("%s %s: %d acknowledged, %d dead"
+                            .formatted(
+                                    group.id(), group.settings(), group.tally().acknowledged(), group.dead())));
+        }
+        return all;
+    }
+}

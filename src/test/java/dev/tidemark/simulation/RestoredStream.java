@@ -1,0 +1,72 @@
+package dev.tidemark.simulation;
+
+import dev.tidemark.archive.Archive;
+import dev.tidemark.archive.ArchivePage;
+import dev.tidemark.archive.StreamRecords;
+import dev.tidemark.archive.data.Disk;
+import dev.tidemark.archive.store.StreamArchive;
+import dev.tidemark.catalog.StreamRecord;
+import dev.tidemark.event.Event;
+import dev.tidemark.event.id.Gap;
+import dev.tidemark.event.id.Position;
+import dev.tidemark.event.id.StreamId;
+import dev.tidemark.event.id.StreamName;
+import dev.tidemark.server.OfflineRestore;
+import dev.tidemark.tier.ObjectStore;
+import dev.tidemark.tier.Restore;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.NavigableMap;
+import java.util.TreeMap;
+
+/**
+ * A stream or journal as {@code tidemark restore} writes it.
+ *
+ * @param gaps those that a read of the archive meets, and those before its first file
+ * @param damage the findings of the restore
+ */
+record RestoredStream(StreamRecord record, NavigableMap<Position, Event> events, List<Gap> gaps, List<String> damage) {
+
+    /** Restores a backup into a new directory, reads all that is there, and removes the directory. */
+    static Map<StreamName, RestoredStream> allOf(ObjectStore backup, Path directory) throws IOException {
+        Map<StreamId, List<String>> damage = new HashMap<>();
+        OfflineRestore.run(backup, directory, stream -> damage.put(stream.stream(), stream.damage()), progress -> {});
+        Map<StreamName, RestoredStream> all = new TreeMap<>();
+        Path root = directory.resolve("archive");
+        try (Archive archives = new Archive(root, Restore.LIMITS, () -> 0)) {
+            for (StreamRecord record : new StreamRecords(root).look().streams()) {
+                all.put(record.id().name(), read(record, archives.stream(record), damage.get(record.id())));
+            }
+        }
+        Disk.deleteTree(directory);
+        return all;
+    }
+
+    private static RestoredStream read(StreamRecord record, StreamArchive archive, List<String> damage) {
+        archive.open();
+        NavigableMap<Position, Event> events = new TreeMap<>();
+        List<Gap> gaps = new ArrayList<>(archive.removed());
+        ArchivePage page = archive.read(Position.ZERO, Position.MAX, Integer.MAX_VALUE, 64 << 20);
+        if (page.more()) {
+            throw new AssertionError(record.id() + " doesn't fit one page");
+        }
+        for (int i = 0; i < page.events().count(); i++) {
+            Event event = page.events().event(i);
+            if (events.ceilingKey(event.id()) != null) {
+                throw new AssertionError("the restored " + record.id() + " repeats or reorders " + event.id());
+            }
+            events.put(event.id(), event);
+        }
+        gaps.addAll(page.gaps());
+        return new RestoredStream(record, events, gaps, damage);
+    }
+
+    /** The id of the last event; zero if there is none. */
+    Position last() {
+        return events.isEmpty() ? Position.ZERO : events.lastKey();
+    }
+}
