@@ -11,9 +11,13 @@ import dev.tidemark.read.Seam;
 import dev.tidemark.read.StreamCopy;
 import dev.tidemark.simulation.machine.Dice;
 import dev.tidemark.simulation.machine.World;
+import dev.tidemark.tier.Backup;
 import dev.tidemark.tier.BackupSource;
 import io.vertx.core.AsyncResult;
+import io.vertx.core.Context;
 import io.vertx.core.Future;
+import io.vertx.core.Promise;
+import io.vertx.core.Vertx;
 import io.vertx.core.buffer.Buffer;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
@@ -23,7 +27,6 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Comparator;
 import java.util.List;
-import java.util.function.Consumer;
 import java.util.function.Function;
 
 /**
@@ -31,24 +34,36 @@ import java.util.function.Function;
  * Fault model: a process dies during a request, and a segment arrives cut short or with a changed byte.
  */
 final class BackupRequests implements BackupSource {
+    /** The moments at which others may act. Each names the stream or journal that is being copied. */
+    interface Meanwhile {
+        /** Before each request, and once more while it is under way. */
+        default void beside(StreamName copied) throws IOException {}
+
+        default void beforeFold(StreamName copied) throws IOException {}
+
+        /** @param number counts the pieces of one segment from 0 */
+        default void beforePiece(StreamName copied, int number) throws IOException {}
+
+        default void duringPiece(Future<?> piece) throws IOException {}
+    }
+
+    static final Meanwhile NOTHING = new Meanwhile() {};
+
     /** Attempts of a request that gets no response, or a refusal that may pass. */
     private static final int ATTEMPTS = 3;
+
+    /** Time after which a response counts as broken off. */
+    private static final long SILENCE_MS = 10_000;
 
     private final World world;
     private final Site site;
     private final Dice dice;
-    private final Consumer<StreamName> meanwhile;
-    private final Consumer<StreamName> beforeFold;
+    private final Meanwhile meanwhile;
 
     /** True if the next segment may be spoiled on its way. The backup asks twice, so never two in a row are. */
     private boolean maySpoil = true;
 
-    /**
-     * @param meanwhile lets other clients act; gets the stream that is being copied
-     * @param beforeFold learns of each stream or journal whose copy begins
-     */
-    BackupRequests(World world, Site site, Dice dice, Consumer<StreamName> meanwhile, Consumer<StreamName> beforeFold) {
-        this.beforeFold = beforeFold;
+    BackupRequests(World world, Site site, Dice dice, Meanwhile meanwhile) {
         this.world = world;
         this.site = site;
         this.dice = dice;
@@ -83,7 +98,7 @@ final class BackupRequests implements BackupSource {
     @Override
     public Position fold(Part part) throws IOException {
         StreamName name = part.id().name();
-        beforeFold.accept(name);
+        act(() -> meanwhile.beforeFold(name));
         return ask(
                 name,
                 part.member(),
@@ -137,16 +152,43 @@ final class BackupRequests implements BackupSource {
     @Override
     public InputStream segment(Part part, Position after) throws IOException {
         StreamName name = part.id().name();
-        byte[] segment = body(ask(
+        Copy copy = ask(
                 name,
                 part.member(),
                 "segment after " + after,
                 backend -> backend.reads()
                         .copy(name, after)
-                        .compose(copy -> pieces(copy.inFormat(StoredFormat.newest()), Buffer.buffer())
-                                .transform(Future::succeededFuture))));
-        world.trace("< segment of " + name + ": " + (segment.length > 0));
-        return new ByteArrayInputStream(carried(segment));
+                        .map(begun -> new Copy(begun.inFormat(StoredFormat.newest()), Vertx.currentContext())));
+        Buffer segment = Buffer.buffer();
+        for (int number = 0; ; number++) {
+            byte[] piece = piece(name, copy, number);
+            if (piece.length == 0) {
+                world.trace("< segment of " + name + " in " + number + " pieces");
+                return new ByteArrayInputStream(carried(segment.getBytes()));
+            }
+            segment.appendBytes(piece);
+        }
+    }
+
+    /** A response that has begun, and the event loop of its connection. */
+    private record Copy(StreamCopy pieces, Context loop) {}
+
+    private byte[] piece(StreamName name, Copy copy, int number) throws IOException {
+        act(() -> meanwhile.beforePiece(name, number));
+        Promise<byte[]> piece = Promise.promise();
+        copy.loop.runOnContext(there -> copy.pieces.next().onComplete(piece));
+        act(() -> meanwhile.duringPiece(piece.future()));
+        world.time.runUntil(piece.future()::isComplete, SILENCE_MS);
+        return body(piece.future().isComplete() ? piece.future() : Future.failedFuture("the process is silent"));
+    }
+
+    /** Keeps a failure of the others apart from the refusals that the backup expects. */
+    private static void act(Backup.Step step) {
+        try {
+            step.run();
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
     }
 
     /** A copy may fail in any way once its files have gone with their stream or their shard. */
@@ -157,13 +199,6 @@ final class BackupRequests implements BackupSource {
             throw new IOException("the response breaks off", read.cause());
         }
         return read.result();
-    }
-
-    private static Future<byte[]> pieces(StreamCopy copy, Buffer bytes) {
-        return copy.next()
-                .compose(piece -> piece.length == 0
-                        ? Future.succeededFuture(bytes.getBytes())
-                        : pieces(copy, bytes.appendBytes(piece)));
     }
 
     private byte[] carried(byte[] segment) {
@@ -191,11 +226,11 @@ final class BackupRequests implements BackupSource {
     private <T> T ask(StreamName name, int member, String what, Function<Backend, Future<T>> request)
             throws IOException {
         StreamName owner = name.owner();
-        meanwhile.accept(owner);
+        act(() -> meanwhile.beside(name));
         return ask(
                 site.shardOf(owner, Math.max(0, member)),
                 what + " of " + name + (member == WHOLE ? "" : " " + member),
-                () -> meanwhile.accept(owner),
+                () -> act(() -> meanwhile.beside(name)),
                 backend -> request.apply(member == WHOLE ? backend : backend.of(owner, member)));
     }
 
@@ -218,11 +253,7 @@ final class BackupRequests implements BackupSource {
             if (attempt == ATTEMPTS) {
                 throw new Unreachable(new IllegalStateException(what + " gets no response"));
             }
-            try {
-                site.run(300);
-            } catch (IOException e) {
-                throw new UncheckedIOException(e);
-            }
+            act(() -> site.run(300));
         }
     }
 }

@@ -3,6 +3,7 @@ package dev.tidemark.simulation;
 import static dev.tidemark.simulation.StreamKind.SPREAD;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import dev.tidemark.event.id.StreamName;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.Test;
 
@@ -14,9 +15,12 @@ class BackupScriptsTest {
             for (int moment = 0; moment < 36; moment += 3) {
                 History stream = scene.create(SPREAD);
                 AtomicInteger left = new AtomicInteger(moment);
-                assertTrue(scene.backups().run(true, copied -> {
-                    if (left.getAndDecrement() == 0) {
-                        scene.await(scene.writers().delete(stream));
+                assertTrue(scene.backups().run(true, new BackupRequests.Meanwhile() {
+                    @Override
+                    public void beside(StreamName copied) {
+                        if (left.getAndDecrement() == 0) {
+                            scene.await(scene.writers().delete(stream));
+                        }
                     }
                 }));
                 assertTrue(stream.isGone);

@@ -6,10 +6,6 @@ import dev.tidemark.cluster.init.ClusterRestore;
 import dev.tidemark.event.id.Position;
 import dev.tidemark.event.id.StreamId;
 import dev.tidemark.event.id.StreamName;
-import dev.tidemark.group.GroupId;
-import dev.tidemark.group.Groups;
-import dev.tidemark.group.Start;
-import dev.tidemark.group.Take;
 import dev.tidemark.server.OfflineRestore;
 import dev.tidemark.simulation.machine.Dice;
 import dev.tidemark.simulation.machine.World;
@@ -20,7 +16,6 @@ import dev.tidemark.tier.BackupSource;
 import dev.tidemark.tier.TierContents;
 import io.vertx.core.Future;
 import java.io.IOException;
-import java.io.UncheckedIOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
@@ -31,7 +26,6 @@ import java.util.TreeSet;
 import java.util.concurrent.Callable;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.FutureTask;
-import java.util.function.Consumer;
 import java.util.function.Supplier;
 
 /**
@@ -39,16 +33,6 @@ import java.util.function.Supplier;
  * the store is checked: see {@link BackupPromises}. As the manual advises, a new store begins when the server's history has branched.
  */
 final class Backups {
-    /** A step of the rest of the simulation. */
-    interface Step {
-        void take() throws IOException;
-    }
-
-    /** Sends one request of a client. */
-    interface Request {
-        void send(StreamKind kind) throws IOException;
-    }
-
     private static final String BRANCHED = "history differs";
     private static final String HOLE = "no longer has the events";
 
@@ -58,14 +42,14 @@ final class Backups {
     private final Writers writers;
     private final Dice dice;
 
-    /** False while no client may act. */
-    private boolean isBusy;
-
     private BackupStore store = new BackupStore();
     /** The streams for which a run into this store has reported a hole. */
     private final Set<String> holes = new TreeSet<>();
     /** The content of the store at its last restore. */
     private Map<StreamName, RestoredStream> restored = Map.of();
+
+    /** Those of the newest run. */
+    private BackupPromises promises;
 
     Backups(World world, Site site, Model model, Writers writers) {
         this.writers = writers;
@@ -75,49 +59,21 @@ final class Backups {
         dice = world.dice("backups");
     }
 
-    /**
-     * Makes a backup now and then. Some runs are killed.
-     *
-     * @param any a request, a pause or a fault
-     * @param look waits until all shards are served, and brings the model up to date
-     */
-    void atTimes(Request request, Step any, Step look) throws IOException {
-        if (!dice.oneIn(45)) {
-            return;
-        }
-        int requestsOneIn = dice.oneOf(List.of(3, 10, 1_000));
-        int stepsOneIn = dice.oneOf(List.of(25, 1_000));
-        store.writesLeft = dice.oneIn(5) ? dice.nextInt(12) : Integer.MAX_VALUE;
-        isBusy = true;
-        var unused = run(dice.oneIn(3), copied -> {
-            try {
-                for (StreamKind kind : site.plan.streams()) {
-                    if (kind.stream.equals(copied) && dice.oneIn(requestsOneIn)) {
-                        world.count("requests during a backup");
-                        look.take();
-                        History stream = model.look(kind);
-                        if (stream != null && dice.oneIn(3)) {
-                            writers.append(stream);
-                        } else {
-                            request.send(kind);
-                        }
-                    }
-                }
-                if (dice.oneIn(stepsOneIn)) {
-                    look.take();
-                    any.take();
-                }
-            } catch (IOException e) {
-                throw new UncheckedIOException(e);
-            }
-        });
-        isBusy = false;
-        look.take();
+    /** Kills the next run. */
+    void killAfterWrites(int writes) {
+        store.writesLeft = writes;
+    }
+
+    /** See {@link BackupPromises#passed}. */
+    void passed(History stream, List<Position> events) {
+        promises.passed(stream, events);
     }
 
     /** Makes a backup while nothing fails. It must be complete, at the latest in a new store. */
     void complete() throws IOException {
-        world.check(run(true, name -> {}) || run(true, name -> {}), "no backup is complete without a fault");
+        for (int runs = 1; !run(true, BackupRequests.NOTHING); runs++) {
+            world.check(runs < 2, "no backup is complete without a fault");
+        }
     }
 
     /**
@@ -125,22 +81,19 @@ final class Backups {
      *
      * @param restores true if the check includes a restore, which takes longer than the backup. An interrupted run always gets one
      */
-    boolean run(boolean restores, Consumer<StreamName> meanwhile) throws IOException {
+    boolean run(boolean restores, BackupRequests.Meanwhile meanwhile) throws IOException {
         site.run(0);
         world.note(store.objects.isEmpty() ? "first backups" : "later backups");
         long beganMs = world.time.elapsedMs();
-        BackupPromises promises = new BackupPromises(world, site, model, store);
-        BackupRequests requests = new BackupRequests(world, site, dice, meanwhile, name -> {
-            if (isBusy) {
-                overtake(name, promises);
-            }
-        });
+        promises = new BackupPromises(world, site, model, store);
+        BackupRequests requests = new BackupRequests(world, site, dice, meanwhile);
         List<String> notes = new ArrayList<>();
         BackupJob job = new BackupJob(requests, store, new Notes(notes));
         List<BackupSource.Listed> streams;
         try {
             streams = requests.streams();
         } catch (IOException | BackupSource.Unreachable noList) {
+            store.writesLeft = Integer.MAX_VALUE;
             return false;
         }
         boolean hasEnded = false;
@@ -164,7 +117,6 @@ final class Backups {
         notes.forEach(note -> checkNote(note, beganMs));
         if (hasEnded || hasNote) {
             check(
-                    promises,
                     hasEnded && job.failures() == 0,
                     restores
                             || !hasEnded
@@ -174,26 +126,6 @@ final class Backups {
             beginAnew();
         }
         return hasEnded && job.failures() == 0;
-    }
-
-    /** At times, lets a group take a new event between the copies of a stream and of its journal. */
-    private void overtake(StreamName copied, BackupPromises promises) {
-        for (History stream : List.copyOf(model.all())) {
-            if (copied.equals(stream.kind.stream.journal()) && !stream.isGone && site.isServed() && dice.oneIn(5)) {
-                site.owner.await("an append", writers.append(stream));
-                GroupId group = new GroupId(stream.kind.stream, "overtaking");
-                Take all = new Take("worker", 100, 1 << 20, 0, List.of(), Take.Mode.PLAIN, dice.nextLong() | 1);
-                var take = site.call(
-                        "take " + group,
-                        backend -> backend.groups()
-                                .put(group, Start.EARLIEST, Map.of("on_gap", "continue"), Groups.Existing.KEEP)
-                                .compose(there -> backend.groups().take(group, all)));
-                if (take.succeeded() && take.result().generation().equals(stream.id.generation())) {
-                    world.count("takes during a backup");
-                    promises.passed(stream, stream.see(take.result().events()));
-                }
-            }
-        }
     }
 
     private boolean isRestored(StreamId id) {
@@ -228,7 +160,7 @@ final class Backups {
         }
     }
 
-    private void check(BackupPromises promises, boolean hasSucceeded, boolean restores) throws IOException {
+    private void check(boolean hasSucceeded, boolean restores) throws IOException {
         String warning = BackupRun.warning(store).orElse("");
         world.check(!hasSucceeded || warning.isEmpty(), "after a complete backup there is a %s", warning);
         List<String> unrecorded = new BackupCheck(store).unrecorded();

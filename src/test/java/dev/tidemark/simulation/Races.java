@@ -116,7 +116,7 @@ final class Races {
     }
 
     /** Pauses all processes. The next event of each stream begins a new file, and the older ones may then leave the disk. */
-    private void suspend(long ms) throws IOException {
+    void suspend(long ms) throws IOException {
         site.run(0);
         world.note("all machines are suspended");
         site.trouble(ms);

@@ -29,7 +29,7 @@ import java.util.stream.Stream;
  *
  * <p>{@link Races} let requests and faults overtake jobs, but only at their points, so no data race shows. The fake Redis runs no Lua. There are no ports, and no adopted streams.
  */
-final class ShardSimulation {
+final class ShardSimulation implements BackupTraffic.Others {
     private static final int STEPS = 110;
     /** Time in which a calm shard ends lifetimes, and finishes deletions. */
     private static final long REST_MS = 28_000;
@@ -49,6 +49,7 @@ final class ShardSimulation {
     private final List<CollectionClient> collections;
     private final List<ErasingClient> erasers;
     private final Races races;
+    private final BackupTraffic backupTraffic;
     private final Map<StreamId, Follower> followers = new HashMap<>();
 
     ShardSimulation(World world, Path work) {
@@ -84,6 +85,7 @@ final class ShardSimulation {
                 .map(kind -> new ErasingClient(world, site, model, kind))
                 .toList();
         races = new Races(world, site, faults, new Traffic(model, writers, readers), erasers);
+        backupTraffic = new BackupTraffic(world, site, model, writers, races, backups, this);
     }
 
     /** @throws AssertionError if the shard breaks a promise */
@@ -109,7 +111,7 @@ final class ShardSimulation {
                 if (plan.young() && world.oneIn(STEPS / 2)) {
                     world.collectGarbage();
                 }
-                backups.atTimes(this::request, this::step, () -> pause(0));
+                backupTraffic.oneIn(STEPS * 2 / 5);
             }
             for (History stream : streams()) {
                 if (stream.kind != StreamKind.LARGE && world.oneIn(stream.kind == StreamKind.STRIPED ? 3 : 40)) {
@@ -153,7 +155,8 @@ final class ShardSimulation {
         }
     }
 
-    private void pause(long ms) throws IOException {
+    @Override
+    public void pause(long ms) throws IOException {
         site.run(ms);
         for (int tries = 0; !model.withoutFolders().isEmpty(); tries++) {
             StreamId absent = model.withoutFolders().get(0);
@@ -192,7 +195,8 @@ final class ShardSimulation {
         }
     }
 
-    private void step() throws IOException {
+    @Override
+    public void step() throws IOException {
         int dice = world.faultDice.nextInt(100);
         // The first stream is the spread one, if there is any.
         StreamKind kind = plan.shards() > 1 && world.oneIn(4) ? plan.streams().get(0) : world.oneOf(plan.streams());
@@ -229,7 +233,8 @@ final class ShardSimulation {
         }
     }
 
-    private void request(StreamKind kind) throws IOException {
+    @Override
+    public void request(StreamKind kind) throws IOException {
         History stream = model.look(kind);
         int dice = world.random.nextInt(100);
         if (stream == null) {
