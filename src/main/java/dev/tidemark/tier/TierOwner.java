@@ -196,6 +196,11 @@ public final class TierOwner {
         return last(claims);
     }
 
+    /** True if the claim that {@link #newest} has found is one of this server. */
+    public boolean isNewestOurs() {
+        return last(claims).endsWith("_" + server);
+    }
+
     /** The shard's epoch in the claim that {@link #newest} has found; 0 if that isn't the claim of a shard. */
     public long newestShardEpoch() {
         return shardEpochOf(claims);

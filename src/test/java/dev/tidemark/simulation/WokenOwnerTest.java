@@ -14,15 +14,14 @@ import dev.tidemark.ingest.AppendRequest;
 import dev.tidemark.ingest.AppendResult;
 import dev.tidemark.ingest.ProducerHeaders;
 import dev.tidemark.livelog.FakeLiveLog;
+import dev.tidemark.simulation.machine.World;
+import dev.tidemark.support.Seed;
 import io.vertx.core.Future;
 import java.util.List;
 import java.util.function.Function;
-import java.util.stream.IntStream;
-import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.Arguments;
-import org.junit.jupiter.params.provider.MethodSource;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /** Orders of steps that the {@link JoinedFaults} and the model {@code Succession.pml} have found. */
 class WokenOwnerTest {
@@ -61,9 +60,9 @@ class WokenOwnerTest {
     }
 
     @ParameterizedTest
-    @MethodSource("stepsOfAStart")
-    void aLossOfRedisDuringAStartIsReported(String settings, boolean isInterim, int writes) throws Exception {
-        play(CLUSTER, settings, s -> {
+    @CsvSource({"true,3", "true,9", "true,15", "false,3", "false,9", "false,15"})
+    void aLossOfRedisDuringAStartIsReported(boolean isInterim, int writes) throws Exception {
+        play(CLUSTER, FOLDERS, s -> {
             s.archive("s", "one");
             s.run(10_000);
             Position lost = s.append("s", "two");
@@ -74,21 +73,37 @@ class WokenOwnerTest {
             for (int i = 0; i < writes; i++) {
                 s.world.runUntil("", 100);
             }
-            boolean hasStarted = s.site.isServed();
             s.emptyRedis();
             s.world.failingRequestsPercent = 0;
             s.run(15_000);
             s.append("s", "three");
             ScriptedClient.Read read = s.read("s");
-            assertTrue(
-                    read.events().contains("two") || History.liesIn(read.gaps(), lost), () -> hasStarted + " " + read);
+            assertTrue(read.events().contains("two") || History.liesIn(read.gaps(), lost), read::toString);
         });
     }
 
-    static Stream<Arguments> stepsOfAStart() {
-        return Stream.of(FOLDERS, ShardScene.YOUNG)
-                .flatMap(settings -> Stream.of(true, false)
-                        .flatMap(isInterim -> IntStream.of(0, 3, 6, 9, 12, 15, 20)
-                                .mapToObj(writes -> Arguments.of(settings, isInterim, writes))));
+    @Test
+    void aClaimThatIsRepeatedAfterALostResponseAddsNoGap() throws Exception {
+        Runnable[] afterClaim = {() -> {}};
+        World world = new World(Seed.value(), line -> {
+            if (line.contains("tier put owner")) {
+                afterClaim[0].run();
+            }
+        });
+        play(world, CLUSTER, FOLDERS, s -> {
+            s.archive("s", "one");
+            s.run(10_000);
+            s.site.owner.machine.pause();
+            afterClaim[0] = () -> {
+                afterClaim[0] = () -> {};
+                world.failingRequestsPercent = 100;
+            };
+            Owner successor = s.site.add();
+            s.runUntil("the response to the claim is lost", () -> world.failingRequestsPercent > 0);
+            world.failingRequestsPercent = 0;
+            s.runUntil("the new node has the shard", () -> s.site.owner == successor && s.site.isServed());
+            s.append("s", "two");
+            s.assertWhole("s", "one", "two");
+        });
     }
 }

@@ -277,6 +277,10 @@ public final class TakeOver {
         private volatile Future<String> reserved = notAsked();
         private volatile Future<TierOwner> owner = notAsked();
         private volatile String seen = "";
+
+        /** The epoch of the last claim of another owner; negative before the first listing. */
+        private volatile long epochSeen = -1;
+
         private volatile @Nullable StopMark mark;
         private volatile Found.@Nullable Young young;
         private volatile StreamRecords.@Nullable Listing folders;
@@ -414,7 +418,9 @@ public final class TakeOver {
             owner = vertx.executeBlocking(() -> owner(data));
             return owner.compose(ours -> TierStart.onWorker(vertx, () -> {
                 seen = ours.newest();
-                return ours.newestShardEpoch();
+                // A claim whose request has failed may be stored, and would pass for that of a forgotten owner.
+                epochSeen = epochSeen >= 0 && ours.isNewestOurs() ? epochSeen : ours.newestShardEpoch();
+                return epochSeen;
             }));
         }
 
