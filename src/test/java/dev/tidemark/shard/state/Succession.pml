@@ -1,18 +1,18 @@
 /*
- * The owners of one shard, for spin. `.ci/model` checks that a complete read has each acknowledged event, or reports it in a gap.
+ * The owners of one shard with one stream, for spin. `.ci/model` checks that a complete read has each acknowledged event, or reports its gap.
  *
  * Any step may wait for ever: that is a pause, or an unreachable tier. An owner may end at any moment, and Redis may come back empty or as
  * an older copy. A term begins with an owner, unless that one serves without a claim and so continues the last term. A copy from within a
  * term hides the term's later events, so these are excused.
  *
- * Left out: time, ordinals, trims, late uploads, young streams, stop marks, Doubts, two primaries, mixed releases, false gaps, and progress.
- * The lease is taken as right. Each of these is one step: a fold with its upload, the repair of Redis, and the last part of a start.
+ * Left out: time, ordinals, trims, late uploads, young streams, stop marks, Doubts, repeated claims, two primaries, mixed releases,
+ * cluster.unsafe_takeover, false gaps, and progress. The lease is taken as right. Each of these is one step: a fold with its upload, an
+ * owner's repair of Redis, and a start from its voucher or its restore on.
  *
- * A define removes a rule: NO_RULE_1 (claim before you serve), NO_RULE_2 (ask after each change of Redis), VOUCHER_FIRST.
+ * A define undoes a rule: NO_RULE_1 (claim before you serve), NO_RULE_2 (ask after each change of Redis), VOUCHER_FIRST (before the right
+ * to serve), NO_AFTER (a failed start replaces the evidence of a loss).
  */
-#ifndef OWNERS
 #define OWNERS 3
-#endif
 #define EVENTS 2
 #define CHANGES 1
 
@@ -21,124 +21,137 @@ byte next = 1, excused;
 #define ACKNOWLEDGED (next - 1)
 #define ABOVE(set) (ACKNOWLEDGED & ~(set | set >> 1 | set >> 2))
 
-/* Owners are numbered from 1 in the order of their starts; 0 is nobody. */
-byte started, epoch[OWNERS + 1], term[OWNERS + 1], acknowledgedBy[OWNERS + 1];
+/* Owners are numbered from 1 in the order of their starts; 0 is nobody. One more start may claim Redis, and fail at once. */
+#define FAILED (OWNERS + 1)
+byte started, epoch[FAILED + 1], term[OWNERS + 1], acknowledgedBy[OWNERS + 1];
 bool ended[OWNERS + 1], hasLease[OWNERS + 1];
 
 /* A claim in the tier is its name. Names sort by number, epoch and owner. */
 #define CLAIM(number, owner) ((number) * 64 + epoch[owner] * 8 + owner)
 #define NUMBER(claim) ((claim) / 64)
-#define EPOCH(claim) ((claim) / 8 % 8)
+#define OWNER(claim) ((claim) % 8)
 short lastClaim;
 byte archive;
 
-typedef Keys { byte owner; byte events; bool hasReservation; short notedClaim };
-Keys redis, copy;
+/* `after` is the last owner that may have served; see PrefixOwner. */
+typedef Keys { byte owner; byte after; byte events; bool hasReservation };
+Keys redis, copy, none;
 byte runId = 1;
-byte voucher; /* names its run, so it ends with each change */
+
+/* The voucher names its run, so it ends with each change. Its note is a Term: the owners whose claims aren't a successor's, as bits. */
+byte voucher, note;
 
 inline assign(to, from) {
-  to.owner = from.owner; to.events = from.events; to.hasReservation = from.hasReservation; to.notedClaim = from.notedClaim
+  to.owner = from.owner; to.after = from.after; to.events = from.events; to.hasReservation = from.hasReservation
+}
+
+/* The table of epochs goes back with Redis, unless a node remembers it. */
+inline claimRedis(who) {
+  if
+  :: epoch[who] = epoch[redis.owner] + 1
+  :: epoch[redis.owner] < started -> epoch[who] = started + 1
+  fi;
+  redis.owner = who;
+  for (o : 1 .. OWNERS) { hasLease[o] = false }
 }
 
 active proctype Redis() {
-  Keys empty_;
   byte o;
 end:
   do
+  :: atomic { runId <= CHANGES && copy.owner == 0 && redis.owner > 0 -> assign(copy, redis) }
   :: atomic { runId <= CHANGES ->
-       if
-       :: assign(copy, redis)
-       :: skip
-       fi }
-     atomic {
-       for (o : 1 .. OWNERS) {
-         excused = excused | (copy.owner > 0 && copy.owner >= term[o] -> acknowledgedBy[o] : 0)
-       }
-       assign(redis, copy); assign(copy, empty_); voucher = 0; runId++ }
+       for (o : 1 .. OWNERS) { excused = excused | (copy.after > 0 && copy.after >= term[o] -> acknowledgedBy[o] : 0) }
+       assign(redis, copy); assign(copy, none); voucher = 0; note = 0; runId++ }
+  :: atomic { runId > 1 && epoch[FAILED] == 0 -> claimRedis(FAILED);
+#ifdef NO_AFTER
+       redis.after = FAILED
+#endif
+     }
   od
 }
 
 mtype = { UNSEEN, SEEN, CONFIRMED, STORED, STARTING, INTERIM, WITH_ARCHIVES };
-#define CONNECTED (!ended[me] && checkedRun == runId && redis.owner == me)
-#define REPAIRED (CONNECTED && redis.hasReservation && (events & ~redis.events) == 0)
-#define CONTINUES_TERM (vouched && ended[before])
+#define CONNECTED (checkedRun == runId && redis.owner == me)
+#define REPAIRED (redis.hasReservation && (events & ~redis.events) == 0)
+#define SEES_LOSS (epoch[OWNER(seen)] > epoch[before])
 #ifdef NO_RULE_1
-#define MAY_SERVE true
+#define CONTINUES true
 #else
-#define MAY_SERVE (claiming == STORED || CONTINUES_TERM)
+#define CONTINUES ended[before]
 #endif
 
 active [OWNERS] proctype Owner() {
-  byte me = _pid, before, checkedRun, events, o;
+  byte me = _pid, before, checkedRun, ours, events, o;
   bool vouched;
-  short seen, ours;
+  short seen;
   mtype claiming = UNSEEN, state = STARTING;
 
 end_unused:
-  /* Succession.claimRedis. The table of epochs goes back with Redis, unless a node remembers it. */
+  /* Succession.claimRedis and readRedis. */
   atomic { started == me - 1 ->
-    if
-    :: epoch[me] = epoch[redis.owner] + 1
-    :: epoch[me] = me
-    fi;
-    started = me; term[me] = me; before = redis.owner; ours = redis.notedClaim; checkedRun = runId; redis.owner = me;
-    for (o : 1 .. OWNERS) { hasLease[o] = false }
-    vouched = before > 0 && voucher == before && epoch[before] == epoch[me] - 1;
+    before = redis.after; vouched = before > 0 && voucher == before; checkedRun = runId; claimRedis(me); started = me; term[me] = me;
 #ifdef VOUCHER_FIRST
-    voucher = (vouched -> me : voucher)
+    if
+    :: vouched -> voucher = me; redis.after = me
+    :: else
+    fi
 #endif
   }
 end:
   do
   /* Succession.claimTier. The claim may arrive after its owner's end. */
   :: atomic { claiming == UNSEEN && !ended[me] -> seen = lastClaim; claiming = SEEN }
-  :: atomic { claiming == SEEN && CONNECTED -> claiming = CONFIRMED }
+  :: atomic { claiming == SEEN && CONNECTED -> redis.after = (SEES_LOSS -> redis.after : me); claiming = CONFIRMED }
   :: atomic { claiming == CONFIRMED ->
-       ours = CLAIM(NUMBER(seen) + 1, me); lastClaim = (ours > lastClaim -> ours : lastClaim); claiming = STORED }
+       lastClaim = (CLAIM(NUMBER(seen) + 1, me) > lastClaim -> CLAIM(NUMBER(seen) + 1, me) : lastClaim);
+       ours = (ended[me] -> 0 : 1 << me); claiming = STORED }
 
-  /* Rule 1: an interim owner takes the voucher only with the right to serve. */
-  :: atomic { state == STARTING && CONNECTED && vouched && MAY_SERVE && (voucher == before || voucher == me) ->
-       term[me] = (claiming != STORED && CONTINUES_TERM -> term[before] : me);
-       voucher = me; redis.notedClaim = ours; events = redis.events; state = INTERIM }
+  /* Rule 1: Succession.rightToServe comes before inheritVoucher. A stream whose key has gone since readRedis opens with a gap. */
+  :: atomic { state == STARTING && CONNECTED && vouched && (claiming == STORED -> !SEES_LOSS : CONTINUES) ->
+       term[me] = (claiming != STORED && ended[before] -> term[before] : me);
+       ours = (claiming == STORED -> ours : note | 1 << me);
+       voucher = me; note = ours; redis.after = me; events = redis.events | (redis.hasReservation -> 0 : ACKNOWLEDGED); state = INTERIM }
 
-  /* TakeOver.restore, TierOwner.fixEnds and RecoveredState. A gap begins after the newest event that was found. */
-  :: atomic { state == STARTING && CONNECTED && claiming == STORED && lastClaim == ours ->
+  /* TakeOver.restore, TierOwner.fixEnds, RecoveredState and TakeOver.finish. A gap begins after the newest event that was found. */
+  :: atomic { state == STARTING && CONNECTED && claiming == STORED && OWNER(lastClaim) == me ->
        events = redis.events | archive;
-       events = events | (EPOCH(seen) > epoch[before] || !redis.hasReservation -> ABOVE(events) : 0);
-       redis.events = events; redis.hasReservation = true; redis.notedClaim = ours; state = WITH_ARCHIVES }
+       events = events | (SEES_LOSS || !redis.hasReservation -> ABOVE(events) : 0);
+       redis.events = events; redis.hasReservation = true; redis.after = me; state = WITH_ARCHIVES }
 
-  /* Rule 2: PrefixOwner uses a new run only after a listing without a successor. */
-  :: atomic { !ended[me] && checkedRun != runId ->
-#ifndef NO_RULE_2
-       ended[me] = lastClaim > ours;
+  /* Rule 2: RunCheck and Term.isOver. A start without a term can't ask, and so gets no connection. */
+#ifdef NO_RULE_2
+  :: atomic { ours > 0 && checkedRun != runId -> checkedRun = runId }
+#else
+  :: atomic { ours & 1 << OWNER(lastClaim) && checkedRun != runId -> checkedRun = runId }
 #endif
-       checkedRun = runId }
-  :: atomic { !ended[me] && checkedRun == runId && redis.owner == 0 -> redis.owner = me }
+  :: atomic { checkedRun == runId && redis.owner == 0 -> redis.owner = me; redis.after = (state == STARTING && SEES_LOSS -> before : me) }
 
   /* The beat, the repair of Redis, Voucher.renew, an upload, and an append. */
   :: atomic { state != STARTING && CONNECTED ->
        if
        :: hasLease[me] = true
-       :: redis.events = redis.events | events; redis.hasReservation = true; redis.notedClaim = ours
-       :: REPAIRED && state == WITH_ARCHIVES -> voucher = me
-       :: state == WITH_ARCHIVES && lastClaim == ours -> archive = archive | events
+       :: redis.events = redis.events | events; redis.hasReservation = true; redis.after = me
+       :: REPAIRED && state == WITH_ARCHIVES -> voucher = me; note = ours
+       :: state == WITH_ARCHIVES && OWNER(lastClaim) == me -> archive = archive | events
        :: REPAIRED && next < 1 << EVENTS ->
           events = events | next; redis.events = events; acknowledgedBy[me] = acknowledgedBy[me] | next; next = next * 2
        fi }
 
   /* A complete read. `.ci/model` demands that each statement is reached, so also each of these cases. */
-  :: atomic { hasLease[me] && !ended[me] ->
+  :: atomic { hasLease[me] ->
        assert((ACKNOWLEDGED & ~excused & ~events) == 0);
        if
        :: me == OWNERS && runId > 1 && events == ACKNOWLEDGED && acknowledgedBy[me] > 0 -> skip /* a successor after a change */
-       :: me == 1 && checkedRun > 1 && started > 1 -> skip                                     /* an owner that has its shard back */
-       :: state == INTERIM && term[me] == me -> skip                                           /* after a silent owner */
-       :: state == INTERIM && term[me] < me - 1 && checkedRun > 1 -> skip                      /* a chain without claims */
+       :: me == 1 && checkedRun > 1 && started > 1 -> skip                                       /* an owner that has its shard back */
+       :: state == INTERIM && !ended[before] -> skip                                             /* after a silent owner */
+       :: state == INTERIM && term[me] < me - 1 && checkedRun > 1 -> skip                        /* a chain without claims */
        :: else
        fi }
 
-  /* A kill, a hand-over, or a start that fails. */
-  :: atomic { !ended[me] -> ended[me] = true; hasLease[me] = false; events = 0; checkedRun = 0; vouched = false }
+  /* A kill, a hand-over, or the stop of an owner that is fenced. Its memory goes. */
+  :: atomic { !ended[me] ->
+       ended[me] = true; hasLease[me] = false; before = 0; checkedRun = 0; ours = 0; events = 0; vouched = false; state = STARTING;
+       seen = (claiming == CONFIRMED -> seen : 0); claiming = (claiming == CONFIRMED -> CONFIRMED : STORED) }
   od
 }
