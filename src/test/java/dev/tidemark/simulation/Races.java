@@ -1,5 +1,6 @@
 package dev.tidemark.simulation;
 
+import java.util.stream.IntStream;
 import dev.tidemark.simulation.machine.Dice;
 import dev.tidemark.simulation.machine.Holds;
 import dev.tidemark.simulation.machine.JobKind;
@@ -69,6 +70,7 @@ final class Races {
         long waitMs = provoke(kind);
         for (int left = 1 + dice.nextInt(4); left > 0 && await(trap, waitMs); left--) {
             world.note("races in " + kind);
+            aimAt(trap);
             overtake(kind, trap);
             trap.open();
             // The same job is likely to be caught again, a little further on.
@@ -92,6 +94,14 @@ final class Races {
 
     private boolean await(Holds.Trap trap, long ms) {
         return world.time.runUntil(() -> trap.hasCaught() || !site.isServed(), ms) && trap.hasCaught();
+    }
+
+    /** Lets the next faults hit the job's process. */
+    private void aimAt(Holds.Trap trap) {
+        IntStream.range(0, plan.shards())
+                .filter(shard -> trap.isIn(site.ownerOf(shard).machine))
+                .findFirst()
+                .ifPresent(site::aimAt);
     }
 
     // ---- reasons for a job
@@ -167,9 +177,7 @@ final class Races {
             } else if (way < 18 && plan.processes() > 1) {
                 outliveTerm(trap);
             } else if (way == 18) {
-                site.processes.stream()
-                        .filter(process -> trap.isIn(process.machine))
-                        .forEach(process -> process.machine.killAfterWrites(dice.nextInt(4)));
+                site.owner.machine.killAfterWrites(dice.nextInt(4));
             } else if (way == 19) {
                 faults.disturb();
             }
