@@ -31,6 +31,9 @@ final class JoinedFaults {
         if (losesRedis && plan.inCluster() && dice.oneIn(3)) {
             bySteps.put(dice.nextInt(steps / 3, steps), new TwoPrimaries(world, dice, site, traffic)::run);
         }
+        if (plan.inCluster() && (losesRedis || dice.oneIn(2))) {
+            bySteps.put(dice.nextInt(steps / 3, steps), () -> new MissedTakeOver(world, dice, site, traffic).run());
+        }
     }
 
     void meet(int step) throws IOException {

@@ -24,6 +24,26 @@ class JoinedFaultsTest {
 
     @ParameterizedTest(name = "-Dtidemark.seed={0}")
     @MethodSource("seeds")
+    void aMissedTakeOverHidesNoLoss(long seed) throws Exception {
+        play(
+                seed,
+                List.of(Plan.Kind.CLUSTER),
+                "",
+                (world, dice, site, traffic) -> new MissedTakeOver(world, dice, site, traffic).run());
+    }
+
+    @ParameterizedTest(name = "-Dtidemark.seed={0}")
+    @MethodSource("seeds")
+    void anUnsafeTakeOverLosesOnlyTheEventsOfItsTime(long seed) throws Exception {
+        play(
+                seed,
+                List.of(Plan.Kind.CLUSTER),
+                "cluster.unsafe_takeover=true",
+                (world, dice, site, traffic) -> new MissedTakeOver(world, dice, site, traffic).run());
+    }
+
+    @ParameterizedTest(name = "-Dtidemark.seed={0}")
+    @MethodSource("seeds")
     void anOlderRedisHidesOnlyTheLossesThatTheManualNames(long seed) throws Exception {
         play(
                 seed,

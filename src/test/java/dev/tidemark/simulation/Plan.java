@@ -87,6 +87,9 @@ record Plan(
             if (loss == Loss.NOTHING && dice.oneIn(2)) {
                 settings.put("redis.replicas", "1");
             }
+            if (dice.oneIn(8)) {
+                settings.put("cluster.unsafe_takeover", "true");
+            }
         }
 
         List<StreamKind> streams = new ArrayList<>(List.of(StreamKind.values()));

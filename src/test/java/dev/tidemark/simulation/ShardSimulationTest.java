@@ -54,6 +54,8 @@ class ShardSimulationTest {
                 "checked sweeps",
                 "the garbage is collected",
                 "a node is paused",
+                "Redis forgets a take-over",
+                "Redis is restored from a backup",
                 "links",
                 "stores",
                 "a kill within a write",

@@ -2,6 +2,7 @@ package dev.tidemark.simulation;
 
 import dev.tidemark.event.id.EventId;
 import dev.tidemark.simulation.machine.World;
+import dev.tidemark.spread.Spread;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
@@ -36,28 +37,25 @@ final class SilentLosses {
 
     /** guarantees.md: a single server has lost power just now, and Redis returns to a copy from before. Archived events stay. */
     void powerLossThenOlderRedis(long copiedMs) {
-        allowUnarchived("a power loss, then an older Redis", copiedMs);
+        allowFrom("a power loss, then an older Redis", copiedMs, (stream, event) -> event.mayBeLost)
+                .run();
     }
 
     /** cluster.md: all nodes have died just now, and Redis is restored from a backup. Uploaded events stay. */
     void allNodesLostWithOlderRedis(long copiedMs) {
-        allowUnarchived("all nodes lost with an older Redis", copiedMs);
-    }
-
-    private void allowUnarchived(String name, long fromMs) {
-        long toMs = world.time.elapsedMs();
-        allowances.add(new Allowance(name, (stream, event) -> event.mayBeLost && isFrom(event, fromMs, toMs)));
+        allowFrom("all nodes lost with an older Redis", copiedMs, (stream, event) -> event.mayBeLost)
+                .run();
     }
 
     /**
-     * {@code cluster.unsafe_takeover}: Redis has forgotten a take-over just now, and the old owner may serve again. It lacks its successors'
-     * events, and the uploaded ones return with the next owner.
+     * {@code cluster.unsafe_takeover}: Redis has forgotten a take-over, and the old owner may serve again until the result has run. It lacks
+     * its successors' events, and their uploads may push out its own.
      */
-    void unsafeTakeOver(Collection<Integer> shards, long pausedMs) {
-        long toMs = world.time.elapsedMs();
-        allowances.add(new Allowance(
-                "an unsafe take-over",
-                (stream, event) -> isFrom(event, pausedMs, toMs) && shards.contains(shardOf(stream, event))));
+    Runnable unsafeTakeOver(Collection<Integer> shards, long pausedMs) {
+        // A restore changes that number.
+        int count = site.plan.shards();
+        return allowFrom(
+                "an unsafe take-over", pausedMs, (stream, event) -> shards.contains(shardOf(stream, event, count)));
     }
 
     /**
@@ -65,19 +63,19 @@ final class SilentLosses {
      * claims the tier last decides which stay.
      */
     Runnable twoPrimaries() {
-        long fromMs = world.time.elapsedMs();
+        return allowFrom("two primaries", world.time.elapsedMs(), (stream, event) -> true);
+    }
+
+    /** Allows the loss of some events that clients learn of from a time on, until the result has run. */
+    private Runnable allowFrom(String name, long fromMs, BiPredicate<History, History.Sent> isMeant) {
         long[] toMs = {Long.MAX_VALUE};
-        allowances.add(new Allowance("two primaries", (stream, event) -> isFrom(event, fromMs, toMs[0])));
+        allowances.add(new Allowance(
+                name, isMeant.and((stream, event) -> event.knownMs >= fromMs && event.knownMs <= toMs[0])));
         return () -> toMs[0] = world.time.elapsedMs();
     }
 
-    private int shardOf(History stream, History.Sent event) {
-        return site.shardOf(
-                stream.kind.stream,
-                stream.kind.members() > 1 ? EventId.of(event.id).node() : 0);
-    }
-
-    private static boolean isFrom(History.Sent event, long fromMs, long toMs) {
-        return event.knownMs >= fromMs && event.knownMs <= toMs;
+    private static int shardOf(History stream, History.Sent event, int shards) {
+        int member = stream.kind.members() > 1 ? EventId.of(event.id).node() : 0;
+        return Spread.shardOf(stream.kind.stream, member, shards);
     }
 }
