@@ -2,6 +2,7 @@ package dev.tidemark.simulation;
 
 import dev.tidemark.archive.format.Excerpt;
 import dev.tidemark.catalog.StreamRecord;
+import dev.tidemark.event.Erasure;
 import dev.tidemark.event.Event;
 import dev.tidemark.event.Finish;
 import dev.tidemark.event.StoredFormat;
@@ -28,6 +29,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeSet;
+import java.util.function.IntFunction;
 import java.util.function.UnaryOperator;
 import java.util.stream.Stream;
 
@@ -121,8 +123,8 @@ final class BackupPromises {
     }
 
     /** @param before the streams of an earlier restore of the same store */
-    void checkRestored(
-            Map<StreamName, RestoredStream> restored, Map<StreamName, RestoredStream> before, Claims claims) {
+    void checkRestored(Map<StreamName, RestoredStream> restored, Map<StreamName, RestoredStream> before, Claims claims)
+            throws IOException {
         List<Part> staying = staying();
         for (RestoredStream stream : restored.values()) {
             checkSound(stream, claims);
@@ -131,6 +133,7 @@ final class BackupPromises {
                 checkKeeps(earlier, stream);
             }
         }
+        backed().forEach((part, stream) -> checkIsRestored(part, stream, restored));
         due.forEach((stream, owed) -> {
             RestoredStream found = restored.get(stream.kind.stream);
             boolean stays = staying.stream().anyMatch(part -> part.id().equals(stream.id))
@@ -181,6 +184,55 @@ final class BackupPromises {
                         || record.storedFormat() >= StoredFormat.LIFETIMES,
                 "the restored record of %s doesn't allow for its finish",
                 id);
+    }
+
+    /** A restore writes each stream and its journals, up to their ends and with their erasures. Members become stripes, up to their cut. */
+    private void checkIsRestored(Part part, Restore.Backed stream, Map<StreamName, RestoredStream> restored) {
+        StreamId id = part.id();
+        RestoredStream found = restored.get(id.name());
+        RestoredStream owner = restored.get(id.name().owner());
+        boolean isFound = found != null && found.record().id().equals(id);
+        if (part.member() == BackupSource.WHOLE) {
+            boolean isLeftOut = id.name().isJournal()
+                    && (owner == null
+                            || (id.name().isOfCheckpoints()
+                                    && !owner.record().fixed().isCollection()));
+            world.check(isFound || isLeftOut, "the restore leaves %s out", id);
+            Position end = stream.segments().through();
+            world.check(
+                    !isFound
+                            || !found.last().isBefore(end)
+                            || stream.record().erasure().covers(end),
+                    "the restored %s ends before %s",
+                    id,
+                    end);
+        }
+        Erasure erasure = stream.record().erasure();
+        world.check(
+                !isFound
+                        || erasure.isEmpty()
+                        || Stream.concat(Stream.of(erasure.highest()), erasure.singles().keySet().stream())
+                                .allMatch(found.record().erasure()::covers),
+                "the restore forgets erasures of %s",
+                id);
+    }
+
+    /** The tier that a cluster's restore makes has each part of the present streams in its shard. */
+    void checkShards(IntFunction<ObjectStore> shards) throws IOException {
+        Map<Part, Restore.Backed> backed = backed();
+        for (Part part : staying()) {
+            Restore.Backed wanted = backed.get(part);
+            ObjectStore shard = shards.apply(site.shardOf(part.id().name().owner(), Math.max(0, part.member())));
+            world.check(
+                    streamsIn(shard).stream()
+                            .anyMatch(found -> found.record().equals(wanted.record())
+                                    && found.segments()
+                                            .through()
+                                            .equals(wanted.segments().through())
+                                    && !found.pruned().isAfter(wanted.pruned())),
+                    "the restore of a cluster lacks some of %s",
+                    part);
+        }
     }
 
     private void checkKeeps(RestoredStream earlier, RestoredStream stream) {
@@ -301,13 +353,16 @@ final class BackupPromises {
     private Map<Part, Restore.Backed> backed() throws IOException {
         Map<Part, Restore.Backed> all = new LinkedHashMap<>();
         for (int member = BackupSource.WHOLE; member < site.plan.shards(); member++) {
-            ObjectStore folder = folderOf(member);
-            for (Restore.Backed stream : new Restore(folder, restored -> {})
-                    .streams(TierListing.of(folder), UnaryOperator.identity(), record -> Long.MAX_VALUE)) {
+            for (Restore.Backed stream : streamsIn(folderOf(member))) {
                 all.put(new Part(stream.record().id(), member), stream);
             }
         }
         return all;
+    }
+
+    private static List<Restore.Backed> streamsIn(ObjectStore folder) throws IOException {
+        return new Restore(folder, restored -> {})
+                .streams(TierListing.of(folder), UnaryOperator.identity(), record -> Long.MAX_VALUE);
     }
 
     /** No segment of this run has a payload that was erased before. */

@@ -19,6 +19,15 @@ final class BackupStore implements ObjectStore {
     /** Writes that succeed before the kill. */
     int writesLeft = Integer.MAX_VALUE;
 
+    /** A copy of the objects below a folder, without that part of their names. */
+    BackupStore folder(String folder) {
+        BackupStore part = new BackupStore();
+        list(folder)
+                .forEach(object ->
+                        part.objects.put(object.name().substring(folder.length()), objects.get(object.name())));
+        return part;
+    }
+
     private void write() {
         if (writesLeft-- <= 0) {
             throw new Killed();

@@ -74,6 +74,10 @@ final class Backups {
         for (int runs = 1; !run(true, BackupRequests.NOTHING); runs++) {
             world.check(runs < 2, "no backup is complete without a fault");
         }
+        if (holes.isEmpty() && !restored.isEmpty()) {
+            BackupStore tier = tierOfCluster(site.plan.shards());
+            promises.checkShards(shard -> tier.folder("shard-" + shard + "/"));
+        }
     }
 
     /**
@@ -251,15 +255,16 @@ final class Backups {
         repeats.forEach(append -> site.owner.await("a repeated append", append.get()));
     }
 
-    private void restoreCluster(int shards) throws IOException {
+    /** Runs {@code tidemark cluster restore}, which also takes the backup of a single server. */
+    private BackupStore tierOfCluster(int shards) {
         BackupStore tier = new BackupStore();
-        var unused = new ClusterRestore(
-                        store,
-                        tier,
-                        new ClusterInit.Options("backup", "simulated", shards, false, true),
-                        site.owner.machine.remains(),
-                        world::comment)
-                .run();
+        var options = new ClusterInit.Options("backup", "simulated", shards, false, true);
+        var unused = offline(() -> new ClusterRestore(store, tier, options, site.data.getParent(), text -> {}).run());
+        return tier;
+    }
+
+    private void restoreCluster(int shards) {
+        BackupStore tier = tierOfCluster(shards);
         world.addShards(shards);
         tier.objects.forEach((name, bytes) -> {
             int folder = name.startsWith("shard-") ? name.indexOf('/') + 1 : 0;

@@ -49,6 +49,7 @@ final class ShardSimulation implements BackupTraffic.Others {
     private final List<CollectionClient> collections;
     private final List<ErasingClient> erasers;
     private final Races races;
+    private final UnevenMembers unevenMembers;
     private final BackupTraffic backupTraffic;
     private final Map<StreamId, Follower> followers = new HashMap<>();
 
@@ -85,6 +86,7 @@ final class ShardSimulation implements BackupTraffic.Others {
                 .map(kind -> new ErasingClient(world, site, model, kind))
                 .toList();
         races = new Races(world, site, faults, new Traffic(model, writers, readers), erasers);
+        unevenMembers = new UnevenMembers(world, site, model, writers, readers);
         backupTraffic = new BackupTraffic(world, site, model, writers, races, backups, this);
     }
 
@@ -111,6 +113,7 @@ final class ShardSimulation implements BackupTraffic.Others {
                 if (plan.young() && world.oneIn(STEPS / 2)) {
                     world.collectGarbage();
                 }
+                unevenMembers.oneIn(STEPS / 3);
                 backupTraffic.oneIn(STEPS * 2 / 5);
             }
             for (History stream : streams()) {

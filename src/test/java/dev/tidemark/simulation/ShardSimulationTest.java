@@ -75,6 +75,7 @@ class ShardSimulationTest {
                 "followed events",
                 "drained groups",
                 "spoiled files",
+                "reads of uneven members",
                 "later backups",
                 "interrupted backups",
                 "requests during a backup",

@@ -19,7 +19,7 @@ import java.util.function.Consumer;
 
 /**
  * The connections between nodes. Bytes keep their order, arrive in any pieces, and wait for a reader that is slow. Fault model: connections
- * break, and lose what is under way; a node's connections carry nothing for a while; an address without a process refuses.
+ * break, and lose what is under way; a node's connections carry nothing for a while, or are slow; an address without a process refuses.
  */
 public final class SimulatedLinks {
     /** Pieces under way with which a socket is full. */
@@ -31,6 +31,12 @@ public final class SimulatedLinks {
     private final Map<String, Listener> listeners = new TreeMap<>();
     private final List<End> ends = new ArrayList<>();
     private final Set<SimulatedMachine> isolated = new HashSet<>();
+
+    /** The machine whose connections are slow; null if there is none. */
+    private SimulatedMachine slow;
+
+    private int delayMsMax;
+    private long slowUntilMs;
 
     /** The last time at which a connection broke. */
     public long brokenMs;
@@ -77,6 +83,13 @@ public final class SimulatedLinks {
         isolated.add(machine);
     }
 
+    /** For a while, bytes to and from a machine take up to so much longer, and arrive in bursts. */
+    public void slowDown(SimulatedMachine machine, int byMsMax, long forMs) {
+        slow = machine;
+        delayMsMax = byMsMax;
+        slowUntilMs = world.time.elapsedMs() + forMs;
+    }
+
     public void rejoin(SimulatedMachine machine) {
         isolated.remove(machine);
         ends.forEach(End::carry);
@@ -91,6 +104,7 @@ public final class SimulatedLinks {
         private Consumer<Buffer> reader;
         private Runnable drained;
         private boolean isPaused = true;
+        private boolean isDelayed;
 
         End(SimulatedMachine machine, Context context) {
             this.machine = machine;
@@ -113,6 +127,21 @@ public final class SimulatedLinks {
         }
 
         private void carry() {
+            if (isDelayed) {
+                return;
+            }
+            if (world.time.elapsedMs() < slowUntilMs && (machine == slow || other.machine == slow)) {
+                isDelayed = true;
+                world.time.after(world.machineDice.nextInt(delayMsMax), () -> {
+                    isDelayed = false;
+                    arrive();
+                });
+            } else {
+                arrive();
+            }
+        }
+
+        private void arrive() {
             world.time.overNetwork(() -> context.runOnContext(there -> read()));
         }
 
