@@ -38,6 +38,7 @@ hosts: []
 resp: false
 
 # Any other settings of conf/tidemark.yaml, such as {streams: {defaults: {archive_max_age: 90d}}}.
+# docs/cluster.md has the price of {cluster: {unsafe_takeover: true}}, and of its default.
 settings: {}
 
 # The container's memory request and limit. The heap gets 60 % of it on a node. On a single server it gets 40 %, and Redis 25 %.

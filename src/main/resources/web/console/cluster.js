@@ -6,7 +6,8 @@ import { duration } from './format.js';
 
 /**
  * @typedef {{name: string, state: string, version: string | null, shards: number[], may_stop: boolean, reason: string}} Member
- * @typedef {{shard: number, owner: string | null, interim: boolean | null, fold_lag_ms: number | null, tier_lag_ms: number | null}} Shard
+ * @typedef {{shard: number, owner: string | null, interim: boolean | null, fold_lag_ms: number | null, tier_lag_ms: number | null,
+ *   waits_for?: string | null}} Shard
  */
 
 /** @type {Record<string, string>} */
@@ -30,7 +31,7 @@ const nodeRow = node => html`<tr>
 /** @param {Shard} shard */
 const shardRow = shard => html`<tr>
   <th scope="row">${shard.shard}</th>
-  <td>${shard.owner ?? html`<strong class="trouble">none</strong>`}${shard.interim ? ' (interim)' : nothing}</td>
+  <td>${shard.owner ?? html`<strong class="trouble">none</strong>`}${shard.interim ? ' (interim)' : nothing}${shard.waits_for ? ' (waiting)' : nothing}</td>
   <td>${lag(shard.fold_lag_ms)}</td>
   <td>${lag(shard.tier_lag_ms)}</td>
 </tr>`;

@@ -285,6 +285,27 @@ class TermScriptsTest {
         });
     }
 
+    /** The successor's epoch is no higher than the one in Redis, so only the woken owner can tell the next one. */
+    @Test
+    void aWokenOwnerReportsASuccessorWhoseEpochsHaveBegunAnew() throws Exception {
+        play(CLUSTER, FOLDERS, s -> {
+            s.killAndStart();
+            begin(s);
+            Owner old = pauseOwner(s);
+            s.world.time.run(1_000);
+            Runnable restore = s.world.saveRedis();
+            s.world.emptyRedis();
+            Owner successor = addOwner(s);
+            Position lost = s.append("s", "two");
+            s.site.kill(successor, false);
+            restore.run();
+            s.site.trouble(60_000);
+            old.machine.wake();
+            s.world.time.run(5_000);
+            assertAnnounced(s, lost);
+        });
+    }
+
     @Test
     void aBrokenConnectionToTheSameRedisNeedsNoTier() throws Exception {
         play(CLUSTER, FOLDERS, s -> {

@@ -332,10 +332,8 @@ public final class PrefixOwner {
     private Future<Void> askWitness(String run, boolean hasChanged, Owner found, Commands redis) {
         return witness.hasSuccessor(hasChanged).compose(has -> {
             if (has) {
-                othersClaim = epoch + 1;
-                taken = "another node";
-                links.forEach(open -> open.end("the prefix was taken"));
-                return Future.failedFuture(wasTaken());
+                // The tier's epoch may be no higher than ours, because epochs begin anew on an empty Redis.
+                return markLoss(found, redis).transform(marked -> giveUpToSuccessor());
             }
             if (closed) {
                 return Future.failedFuture(new LiveLogException(Kind.NOT_SENT, "the live log is closed"));
@@ -347,16 +345,24 @@ public final class PrefixOwner {
         });
     }
 
-    /**
-     * Lets the next owner announce a gap if Redis has lost our beats. Until the witness responds, we can't find and mark the events that
-     * were lost with them. Our next beat takes that back.
-     */
+    private Future<Void> giveUpToSuccessor() {
+        othersClaim = epoch + 1;
+        taken = "another node";
+        links.forEach(open -> open.end("the prefix was taken"));
+        return Future.failedFuture(wasTaken());
+    }
+
+    /** Until the witness responds, we can't find and mark the events that Redis has lost with our beats. */
     private Future<?> markIfOlder(Owner found, Commands redis) {
-        boolean isOlder = found.token.equals(token)
-                && !found.beat.equals(STOPPED)
-                && Long.parseLong(found.beat) < confirmedBeat.get();
-        return isOlder && found.after == found.claim && !isFenced()
-                ? redis.replace(found.text, found.text + " after=0")
+        boolean isOlder =
+                found.exists() && !found.beat.equals(STOPPED) && Long.parseLong(found.beat) < confirmedBeat.get();
+        return isOlder && !isFenced() ? markLoss(found, redis) : Future.succeededFuture();
+    }
+
+    /** Lets the next owner announce a gap, if Redis still has our claim as it was found. Our next beat takes that back. */
+    private Future<?> markLoss(Owner ours, Commands redis) {
+        return ours.exists() && ours.after == ours.claim
+                ? redis.replace(ours.text, ours.text + " after=0")
                 : Future.succeededFuture();
     }
 
@@ -463,6 +469,7 @@ public final class PrefixOwner {
         return say(redis, Long.toString(number)).compose(now -> {
             if (now.token.equals(token)) {
                 confirmedBeat.accumulateAndGet(number, Math::max);
+                runs.endWait();
                 return Future.succeededFuture();
             }
             if (!now.exists()) {

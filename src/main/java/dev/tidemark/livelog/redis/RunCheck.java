@@ -75,30 +75,28 @@ final class RunCheck {
         if (asks) {
             ask.get().onComplete(done -> {
                 if (done.succeeded()) {
-                    responded();
+                    endWait();
+                    letNextAsk();
                 } else {
                     redis.pause(ASK_AGAIN_MS).onComplete(passed -> letNextAsk());
                 }
                 ours.handle(done);
             });
         }
-        return redis.within(PATIENCE_MS, present).map(asks).recover(this::refuse);
+        return redis.within(PATIENCE_MS, present).map(asks).recover(failure -> refuse(redis, failure));
     }
 
-    private synchronized void responded() {
-        if (isLogged) {
-            LOG.info("object storage has responded, and a shard's wait for it is over");
-        }
+    /** Also for a beat that has succeeded: a connection may pass without a question, if the known run of Redis is back. */
+    synchronized void endWait() {
         waits = false;
         isLogged = false;
-        letNextAsk();
     }
 
     private synchronized void letNextAsk() {
         asker = null;
     }
 
-    private synchronized Future<Boolean> refuse(Throwable failure) {
+    private synchronized Future<Boolean> refuse(Commands redis, Throwable failure) {
         if (failure instanceof LiveLogException) {
             return Future.failedFuture(failure);
         }
@@ -107,7 +105,7 @@ final class RunCheck {
                 known.isEmpty() ? WAITS + " (Redis forbids INFO, so each new connection counts as a change)" : WAITS;
         if (!isLogged) {
             isLogged = true;
-            LOG.warn("{}: {}", why, failure.getMessage());
+            LOG.warn("{}: {}: {}", redis.keys().prefix(), why, failure.getMessage());
         }
         return Future.failedFuture(new LiveLogException(Kind.NOT_NOW, why));
     }

@@ -2,6 +2,7 @@ package dev.tidemark.shard.state;
 
 import dev.tidemark.livelog.LiveLogException;
 import dev.tidemark.runtime.Clock;
+import dev.tidemark.tier.StoreUrl;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
 import io.vertx.core.Vertx;
@@ -20,12 +21,14 @@ final class ClaimWait {
 
     private final Vertx vertx;
     private final Clock clock;
+    private final StoreUrl tier;
     private long beganNs;
     private int attempts;
     private volatile boolean waits;
     private volatile boolean isOver;
 
-    ClaimWait(Vertx vertx, Clock clock) {
+    ClaimWait(Vertx vertx, Clock clock, StoreUrl tier) {
+        this.tier = tier;
         this.vertx = vertx;
         this.clock = clock;
     }
@@ -71,7 +74,8 @@ final class ClaimWait {
         if (!waits) {
             waits = true;
             LOG.warn(
-                    "the take-over of a shard waits for its claim in object storage: {}",
+                    "the take-over of a shard waits for its claim in object storage, at {}: {}",
+                    tier,
                     claim.failed() ? claim.cause().getMessage() : "no response yet");
         }
     }

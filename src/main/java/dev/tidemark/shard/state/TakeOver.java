@@ -115,7 +115,7 @@ public final class TakeOver {
         this.machine = machine;
         this.refuses = refuses;
         tenure = options.redis().tenure();
-        wait = new ClaimWait(vertx, machine.clock());
+        wait = new ClaimWait(vertx, machine.clock(), url());
     }
 
     /**
