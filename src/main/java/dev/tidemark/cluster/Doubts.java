@@ -1,6 +1,7 @@
 package dev.tidemark.cluster;
 
 import dev.tidemark.livelog.ClusterTable.Owner;
+import java.util.Map;
 import java.util.SortedMap;
 import java.util.TreeMap;
 
@@ -18,6 +19,9 @@ final class Doubts {
     /** Each shard with the epoch of the owner that fell silent. */
     private final SortedMap<Integer, Long> doubted = new TreeMap<>();
 
+    /** Each shard with the last owner on this node that Redis has forgotten. */
+    private final Map<Integer, Owner> forgotten = new TreeMap<>();
+
     Doubts(Members members, Owners owners) {
         this.members = members;
         this.owners = owners;
@@ -28,7 +32,7 @@ final class Doubts {
         for (int shard = 0; shard < owners.count(); shard++) {
             Owner owner = owners.of(shard);
             if (members.isBeating(owner.node())) {
-                if (owners.isServed(shard)) {
+                if (owners.isServed(shard) && !owner.equals(forgotten.get(shard))) {
                     doubted.remove(shard);
                 }
             } else if (owner.epoch() > 0
@@ -42,6 +46,12 @@ final class Doubts {
                 }
             }
         }
+    }
+
+    /** Doubts a shard whose interim owner on this node Redis has forgotten. Without a claim in the tier, that owner has left no trace. */
+    void forgotten(int shard, Owner owner) {
+        forgotten.put(shard, owner);
+        doubted.put(shard, owner.epoch());
     }
 
     /** The doubts of this node, for its line. */

@@ -97,6 +97,11 @@ public record HeartbeatThread(Vertx vertx, Vertx main, EventLoop loop, Probe pro
             }
 
             @Override
+            public boolean isForgotten(int shard) {
+                return host.isForgotten(shard);
+            }
+
+            @Override
             public boolean isReplaced(int shard) {
                 return host.isReplaced(shard);
             }

@@ -368,6 +368,11 @@ public final class LocalShards implements ShardHost {
     }
 
     @Override
+    public boolean isForgotten(int number) {
+        return server(number).shard().isForgotten();
+    }
+
+    @Override
     public boolean waitsForTier(int number) {
         Deployed shard = shards.get(number);
         Long failedNs = gaveUpNs.get(number);

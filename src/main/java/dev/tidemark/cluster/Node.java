@@ -364,10 +364,14 @@ public final class Node implements ShardMap {
     /** Stops the servers of shards that another node has by now, or had in between, servers that are fenced, and interim ones that are replaced. */
     private void stopLost() {
         hosted.serving().forEach((shard, epoch) -> {
+            boolean isFenced = hosted.isFenced(shard);
+            if (isFenced && host.isForgotten(shard)) {
+                doubts.forgotten(shard, new Owner(epoch, id));
+            }
             if (!isMine(shard) || owners.of(shard).epoch() != epoch) {
                 LOG.warn("shard {} belongs to {} now", shard, owners.of(shard).node());
                 hosted.stop(shard, false, Future::succeededFuture);
-            } else if (hosted.isFenced(shard)) {
+            } else if (isFenced) {
                 LOG.warn("the server of shard {} is fenced under epoch {}", shard, epoch);
                 hosted.stop(shard, false, Future::succeededFuture);
             } else if (host.isReplaced(shard) && !leaving && hosted.isCalm()) {

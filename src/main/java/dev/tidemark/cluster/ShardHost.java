@@ -26,6 +26,11 @@ public interface ShardHost {
     /** True if the server of a served shard has lost Redis or the tier to another server for good. Asked at every heartbeat. */
     boolean isFenced(int shard);
 
+    /** True if the server of a served shard is an interim one that Redis has forgotten, with all its events. Asked at every heartbeat. */
+    default boolean isForgotten(int shard) {
+        return false;
+    }
+
     /** True if a served shard has an interim server, and the one for the next epoch is prepared here. Asked at every heartbeat. */
     boolean isReplaced(int shard);
 

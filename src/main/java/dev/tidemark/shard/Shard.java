@@ -403,6 +403,11 @@ public final class Shard {
         return storage;
     }
 
+    /** True if Redis has gone back to before this interim owner, which can upload nothing, and may have no claim in the tier. Any thread. */
+    public boolean isForgotten() {
+        return found.tierOwner() == null && liveLog.isUndone();
+    }
+
     /** True if a cluster's shard has lost its prefix or its tier for good. Any thread. */
     public boolean isFenced() {
         TierOwner owner = found.tierOwner();

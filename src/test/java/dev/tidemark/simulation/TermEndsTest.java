@@ -22,9 +22,10 @@ import java.util.function.Function;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
-/** Orders of steps that the {@link JoinedFaults} and the model {@code Succession.pml} have found. */
-class WokenOwnerTest {
+/** Rare orders of steps around the end of a term, as the {@link JoinedFaults} and the model {@code Succession.pml} make them. */
+class TermEndsTest {
     private static Function<Backend, Future<AppendResult>> numbered(ShardScene s, int seq) {
         return s.appending("s", "application/json", "1", new ProducerHeaders("p", "0", Integer.toString(seq), null));
     }
@@ -104,6 +105,34 @@ class WokenOwnerTest {
             s.runUntil("the new node has the shard", () -> s.site.owner == successor && s.site.isServed());
             s.append("s", "two");
             s.assertWhole("s", "one", "two");
+        });
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {true, false})
+    void anOwnerWithoutAClaimReportsThatRedisHasForgottenIt(boolean hasOtherNode) throws Exception {
+        play(CLUSTER, FOLDERS, s -> {
+            s.archive("s", "one");
+            s.run(10_000);
+            Runnable older = s.world.saveRedis();
+            s.killAndStartInterim();
+            Position lost = s.append("s", "two");
+            if (hasOtherNode) {
+                s.site.add();
+            }
+            older.run();
+            s.model.lose(false);
+            s.world.time.run(5_000);
+            s.world.failingRequestsPercent = 0;
+            s.run(30_000);
+            s.append("s", "three");
+            ScriptedClient.Read read = s.read("s");
+            assertEquals(List.of("one", "three"), read.events());
+            assertTrue(History.liesIn(read.gaps(), lost), read::toString);
+
+            s.killAndStart();
+            s.append("s", "four");
+            assertEquals(read.gaps(), s.read("s").gaps());
         });
     }
 }
