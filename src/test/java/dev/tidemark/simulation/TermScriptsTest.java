@@ -5,6 +5,7 @@ import static dev.tidemark.simulation.ShardScene.FOLDERS;
 import static dev.tidemark.simulation.ShardScene.play;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertNotSame;
 import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertSame;
 import static org.junit.jupiter.api.Assertions.assertThrows;
@@ -21,6 +22,7 @@ import io.vertx.core.Future;
 import io.vertx.core.json.JsonObject;
 import java.io.IOException;
 import java.util.List;
+import java.util.Map;
 import java.util.TreeMap;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -303,6 +305,32 @@ class TermScriptsTest {
             old.machine.wake();
             s.world.time.run(5_000);
             assertAnnounced(s, lost);
+        });
+    }
+
+    @Test
+    void anOwnerIsReplacedIfTheClaimOfAnUndoneStartArrivesAfterItsListing() throws Exception {
+        play(CLUSTER, FOLDERS, s -> {
+            History stream = s.create(StreamKind.QUIET);
+            Owner old = pauseOwner(s);
+            Runnable failOver = s.world.saveRedis();
+            Owner claimer = s.site.add();
+            s.world.runUntil("put owner", 10_000);
+            s.site.kill(claimer, false);
+            Map.Entry<String, byte[]> late = s.objects("owner/0").pollLastEntry();
+            failOver.run();
+            stream.mayHaveGap = true;
+            s.site.trouble(30_000);
+            old.machine.wake();
+            s.run(5_000);
+            Shard outbid = s.site.shard(0);
+            s.append(stream);
+            s.world.bucket.put(late.getKey(), late.getValue());
+            old.await("a fold", s.writers.fold(stream));
+            s.run(15_000);
+            assertNotSame(outbid, s.site.shard(0));
+            s.await(s.writers.fold(stream));
+            s.checkWhole(stream);
         });
     }
 
