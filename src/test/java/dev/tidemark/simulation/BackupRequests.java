@@ -28,6 +28,7 @@ import java.util.Arrays;
 import java.util.Comparator;
 import java.util.List;
 import java.util.function.Function;
+import java.util.function.Supplier;
 
 /**
  * Plays the HTTP of one run of a backup. Each call blocks the backup alone: time passes, and other clients act before and during the request.
@@ -41,10 +42,13 @@ final class BackupRequests implements BackupSource {
 
         default void beforeFold(StreamName copied) throws IOException {}
 
-        /** @param number counts the pieces of one segment from 0 */
-        default void beforePiece(StreamName copied, int number) throws IOException {}
-
-        default void duringPiece(Future<?> piece) throws IOException {}
+        /**
+         * @param number counts the pieces of one segment from 0
+         * @param read begins the server's read of that piece; must be called once
+         */
+        default void aroundPiece(StreamName copied, int number, Supplier<Future<?>> read) throws IOException {
+            var unused = read.get();
+        }
     }
 
     static final Meanwhile NOTHING = new Meanwhile() {};
@@ -174,10 +178,11 @@ final class BackupRequests implements BackupSource {
     private record Copy(StreamCopy pieces, Context loop) {}
 
     private byte[] piece(StreamName name, Copy copy, int number) throws IOException {
-        act(() -> meanwhile.beforePiece(name, number));
         Promise<byte[]> piece = Promise.promise();
-        copy.loop.runOnContext(there -> copy.pieces.next().onComplete(piece));
-        act(() -> meanwhile.duringPiece(piece.future()));
+        act(() -> meanwhile.aroundPiece(name, number, () -> {
+            copy.loop.runOnContext(there -> copy.pieces.next().onComplete(piece));
+            return piece.future();
+        }));
         world.time.runUntil(piece.future()::isComplete, SILENCE_MS);
         return body(piece.future().isComplete() ? piece.future() : Future.failedFuture("the process is silent"));
     }

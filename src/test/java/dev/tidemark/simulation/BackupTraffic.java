@@ -11,10 +11,10 @@ import dev.tidemark.simulation.machine.JobKind;
 import dev.tidemark.simulation.machine.World;
 import io.vertx.core.Future;
 import java.io.IOException;
-import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
-import java.util.Set;
+import java.util.TreeMap;
+import java.util.function.Supplier;
 
 /** Starts backups at times, and aims the workload at them: requests for the stream that is being copied, faults, and files that leave. */
 final class BackupTraffic {
@@ -38,10 +38,20 @@ final class BackupTraffic {
     private final Model model;
     private final Writers writers;
     private final Races races;
+    private final List<ErasingClient> erasers;
     private final Backups backups;
     private final Others others;
 
-    BackupTraffic(World world, Site site, Model model, Writers writers, Races races, Backups backups, Others others) {
+    BackupTraffic(
+            World world,
+            Site site,
+            Model model,
+            Writers writers,
+            Races races,
+            List<ErasingClient> erasers,
+            Backups backups,
+            Others others) {
+        this.erasers = erasers;
         this.world = world;
         dice = world.dice("traffic beside backups");
         this.site = site;
@@ -60,8 +70,8 @@ final class BackupTraffic {
         List<History> leaving = model.all().stream()
                 .filter(stream -> !stream.isGone && filesMayLeave(stream.kind))
                 .toList();
-        if (!leaving.isEmpty() && dice.oneIn(3)) {
-            var unused = backups.run(true, dice.oneIn(2) ? new Trapped(leaving) : new SlowReader(leaving));
+        if (!leaving.isEmpty() && dice.oneIn(2)) {
+            var unused = backups.run(true, dice.oneIn(3) ? new SlowReader(leaving) : new Trapped(leaving));
         } else {
             if (dice.oneIn(5)) {
                 backups.killAfterWrites(dice.nextInt(12));
@@ -97,9 +107,42 @@ final class BackupTraffic {
                     }
                 }
             }
+            if (copied.equals(ErasingClient.NAME) && dice.oneIn(requestsOneIn)) {
+                others.pause(0);
+                erasers.forEach(dice.oneIn(2) ? ErasingClient::erase : ErasingClient::appendAndFold);
+            }
             if (dice.oneIn(stepsOneIn)) {
                 others.pause(0);
                 others.step();
+            }
+        }
+
+        /** At times, holds a read while the stream grows and moves, or is changed, deleted or swept. */
+        @Override
+        public void aroundPiece(StreamName copied, int number, Supplier<Future<?>> read) throws IOException {
+            if (!dice.oneIn(2 * requestsOneIn)) {
+                var unused = read.get();
+                return;
+            }
+            hold(read, dice.nextInt(8), () -> {
+                for (History stream : List.copyOf(model.all())) {
+                    if (stream.kind.stream.equals(copied) && !stream.isGone) {
+                        overtake(stream);
+                    }
+                }
+                if (copied.equals(ErasingClient.NAME)) {
+                    erasers.forEach(ErasingClient::eraseOneLater);
+                }
+                world.time.run(dice.nextInt(dice.oneIn(3) ? 2_900 : 300));
+            });
+        }
+
+        private void overtake(History stream) {
+            int way = dice.nextInt(8);
+            var unused =
+                    way == 0 ? writers.delete(stream) : way == 1 ? writers.change(stream) : Future.succeededFuture();
+            for (int left = way < 2 ? 0 : way; left > 0; left--) {
+                appendAndFold(stream);
             }
         }
 
@@ -129,6 +172,24 @@ final class BackupTraffic {
         }
     }
 
+    /** Begins a read, and lets others overtake it if it has so many points. */
+    private void hold(Supplier<Future<?>> read, int points, Runnable overtake) {
+        Holds.Trap trap = world.holds.trap(JobKind.BACKUP, points);
+        Future<?> piece = read.get();
+        world.time.runUntil(() -> trap.hasCaught() || piece.isComplete(), 1_000);
+        if (trap.hasCaught()) {
+            world.note("races in backups");
+            overtake.run();
+        }
+        trap.open();
+    }
+
+    private void appendAndFold(History stream) {
+        writers.append(stream);
+        world.time.run(50);
+        var unused = writers.fold(stream);
+    }
+
     // ---- files that leave
 
     /** Archives new events, and lets hours pass. Their files may leave the disk as soon as later events have begun new ones. */
@@ -146,47 +207,26 @@ final class BackupTraffic {
         others.pause(0);
     }
 
-    private void beginNewFile(History stream) {
-        writers.append(stream);
-        world.time.run(50);
-        var unused = writers.fold(stream);
-    }
-
     /** Holds the first read of each stream at some point, while its oldest files leave. */
     private final class Trapped implements BackupRequests.Meanwhile {
-        private final List<History> streams;
-        private final Set<History> done = new HashSet<>();
-        private Holds.Trap trap;
-        private History aim;
+        private final Map<StreamName, History> left = new TreeMap<>();
 
         Trapped(List<History> streams) throws IOException {
-            this.streams = streams;
+            streams.forEach(stream -> left.put(stream.kind.stream, stream));
             age(streams);
         }
 
         @Override
-        public void beforePiece(StreamName copied, int number) {
-            for (History stream : streams) {
-                if (stream.kind.stream.equals(copied) && done.add(stream)) {
-                    aim = stream;
-                    trap = world.holds.trap(JobKind.BACKUP, dice.nextInt(dice.oneIn(2) ? 3 : 8));
-                }
-            }
-        }
-
-        @Override
-        public void duringPiece(Future<?> piece) {
-            if (trap == null) {
+        public void aroundPiece(StreamName copied, int number, Supplier<Future<?>> read) {
+            History stream = left.remove(copied);
+            if (stream == null) {
+                var unused = read.get();
                 return;
             }
-            world.time.runUntil(() -> trap.hasCaught() || piece.isComplete(), 1_000);
-            if (trap.hasCaught()) {
-                world.note("races in backups");
-                beginNewFile(aim);
+            hold(read, dice.nextInt(dice.oneIn(2) ? 3 : 8), () -> {
+                appendAndFold(stream);
                 world.time.run(2_900);
-            }
-            trap.open();
-            trap = null;
+            });
         }
     }
 
@@ -203,14 +243,15 @@ final class BackupTraffic {
         }
 
         @Override
-        public void beforePiece(StreamName copied, int number) throws IOException {
+        public void aroundPiece(StreamName copied, int number, Supplier<Future<?>> read) throws IOException {
             if (copied.equals(aim.kind.stream) && number > 0 && !isDone) {
                 isDone = true;
                 world.note("slow backups");
                 age(List.of(aim));
-                beginNewFile(aim);
+                appendAndFold(aim);
                 others.pause(4_000);
             }
+            var unused = read.get();
         }
     }
 }

@@ -33,6 +33,7 @@ import java.util.function.Supplier;
  * the store is checked: see {@link BackupPromises}. As the manual advises, a new store begins when the server's history has branched.
  */
 final class Backups {
+    private static final String NOTE = "unfinished-run.txt";
     private static final String BRANCHED = "history differs";
     private static final String HOLE = "no longer has the events";
 
@@ -100,6 +101,7 @@ final class Backups {
             store.writesLeft = Integer.MAX_VALUE;
             return false;
         }
+        byte[] earlierNote = store.objects.get(NOTE);
         boolean hasEnded = false;
         try {
             job.run(streams);
@@ -115,7 +117,8 @@ final class Backups {
             beginAnew();
             return false;
         }
-        boolean hasNote = store.objects.containsKey("unfinished-run.txt");
+        // A run that is killed before its note has promised nothing.
+        boolean hasNote = store.objects.get(NOTE) != earlierNote;
         store.writesLeft = Integer.MAX_VALUE;
         site.run(0);
         notes.forEach(note -> checkNote(note, beganMs));

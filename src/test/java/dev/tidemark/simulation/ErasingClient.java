@@ -43,7 +43,7 @@ import java.util.stream.Stream;
  */
 final class ErasingClient {
     static final String BLANK = "{erased:true}";
-    private static final StreamName NAME = new StreamName("oblivious");
+    static final StreamName NAME = new StreamName("oblivious");
     /** Most reads of one reader beside an erasure. */
     private static final int READS_MAX = 12;
 

@@ -127,7 +127,8 @@ final class Races {
 
     /** Pauses all processes. The next event of each stream begins a new file, and the older ones may then leave the disk. */
     void suspend(long ms) throws IOException {
-        site.run(0);
+        // The end of a pause would wake its node for all that time.
+        faults.awaitEnd();
         world.note("all machines are suspended");
         site.trouble(ms);
         site.processes.forEach(process -> process.machine.pause());

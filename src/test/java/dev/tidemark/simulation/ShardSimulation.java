@@ -87,7 +87,7 @@ final class ShardSimulation implements BackupTraffic.Others {
                 .toList();
         races = new Races(world, site, faults, new Traffic(model, writers, readers), erasers);
         unevenMembers = new UnevenMembers(world, site, model, writers, readers);
-        backupTraffic = new BackupTraffic(world, site, model, writers, races, backups, this);
+        backupTraffic = new BackupTraffic(world, site, model, writers, races, erasers, backups, this);
     }
 
     /** @throws AssertionError if the shard breaks a promise */

@@ -77,6 +77,7 @@ class ShardSimulationTest {
                 "spoiled files",
                 "reads of uneven members",
                 "later backups",
+                "races in backups",
                 "interrupted backups",
                 "requests during a backup",
                 "erased events in backups",
