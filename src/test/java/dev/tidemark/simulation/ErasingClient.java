@@ -68,6 +68,7 @@ final class ErasingClient {
     private Position erasedThrough = Position.ZERO;
     private boolean exists;
     private int sent;
+    private int erasedMember;
 
     ErasingClient(World world, Site site, Model model, StreamKind kind) {
         this.world = world;
@@ -114,9 +115,13 @@ final class ErasingClient {
         site.owner.await("a fold", fold());
     }
 
-    void appendAndFold() {
-        append();
-        var unused = fold();
+    /** Lets the newest file of the member with the last erasure grow. */
+    Future<?> appendAndFold() {
+        if (exists) {
+            append(texts(40), erasedMember);
+            world.time.run(kind.hasWindow() ? 1_100 : 0);
+        }
+        return fold();
     }
 
     /** Erases an event, and sometimes all older ones. */
@@ -124,16 +129,20 @@ final class ErasingClient {
         if (!events.isEmpty() && world.oneIn(4)) {
             eraseOld();
         } else {
-            eraseOneLater();
+            eraseAny();
         }
     }
 
-    /** Doesn't wait for the response. */
-    void eraseOneLater() {
+    /** Mostly takes one of the newest events, whose file is still written. */
+    @CanIgnoreReturnValue
+    Future<?> eraseAny() {
         List<Position> left = List.copyOf(events.tailMap(triedThrough, false).keySet());
-        if (!left.isEmpty()) {
-            eraseOne(world.oneOf(left));
-        }
+        int from = world.oneIn(3) ? 0 : Math.max(0, left.size() - 80);
+        return left.isEmpty() ? Future.succeededFuture() : eraseOne(world.oneOf(left.subList(from, left.size())));
+    }
+
+    void readAll() {
+        readBeside(Future.succeededFuture(), world.oneIn(3), 1);
     }
 
     private Future<?> fold() {
@@ -151,9 +160,11 @@ final class ErasingClient {
     }
 
     private void append(int count) {
-        List<String> batch =
-                Stream.generate(() -> "<<e" + sent++ + ">>").limit(count).toList();
-        append(batch, world.random.nextInt(kind.members()));
+        append(texts(count), world.random.nextInt(kind.members()));
+    }
+
+    private List<String> texts(int count) {
+        return Stream.generate(() -> "<<e" + sent++ + ">>").limit(count).toList();
     }
 
     private void append(List<String> batch, int member) {
@@ -185,6 +196,7 @@ final class ErasingClient {
     @CanIgnoreReturnValue
     private Future<?> eraseOne(Position id) {
         tried.add(id);
+        erasedMember = kind.members() == 1 ? 0 : EventId.of(id).node();
         return site.send(NAME, "erase " + id, backend -> backend.erasures().event(NAME, text(id)))
                 .onSuccess(done -> {
                     world.note("erasures");
@@ -320,7 +332,7 @@ final class ErasingClient {
         Map<Position, String> left = remains();
         world.check(left.isEmpty(), "erased events are still there: %s", left);
         world.count("checked sweeps");
-        read();
+        readAll();
     }
 
     /** The erased events whose payloads are left, each with a place. */
@@ -345,7 +357,7 @@ final class ErasingClient {
         var audit = audit();
         if (audit.succeeded() && audit.result().mismatches() > 0 && model.hasLostData()) {
             // A loss is a mismatch until an event of the same member follows it into the archive.
-            IntStream.range(0, kind.members()).forEach(member -> append(List.of("<<e" + sent++ + ">>"), member));
+            IntStream.range(0, kind.members()).forEach(member -> append(texts(1), member));
             site.owner.await("a fold", fold());
             audit = audit();
         }

@@ -1,17 +1,33 @@
 package dev.tidemark.simulation;
 
-import java.util.stream.IntStream;
+import static dev.tidemark.simulation.machine.JobKind.COMPACTION;
+import static dev.tidemark.simulation.machine.JobKind.COPY;
+import static dev.tidemark.simulation.machine.JobKind.FOLD;
+import static dev.tidemark.simulation.machine.JobKind.MOVE;
+import static dev.tidemark.simulation.machine.JobKind.PRUNING;
+import static dev.tidemark.simulation.machine.JobKind.READ;
+import static dev.tidemark.simulation.machine.JobKind.SWEEP;
+import static dev.tidemark.simulation.machine.JobKind.UPLOAD;
+
+import com.google.errorprone.annotations.CanIgnoreReturnValue;
+import dev.tidemark.event.id.Position;
+import dev.tidemark.keeper.KeeperStream;
+import dev.tidemark.read.View;
 import dev.tidemark.simulation.machine.Dice;
 import dev.tidemark.simulation.machine.Holds;
 import dev.tidemark.simulation.machine.JobKind;
 import dev.tidemark.simulation.machine.World;
+import io.vertx.core.Future;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.function.Supplier;
+import java.util.stream.IntStream;
 
 /**
- * Aims the workload at jobs that chance would seldom hold. A race gives the shard a reason for a kind of job, catches the job at some point,
- * and lets requests or a fault overtake it. Afterwards everything is read, often from a new owner. The {@link Model} checks the responses.
+ * Aims the workload at jobs that chance would seldom hold. A race gives the shard a reason for a kind of job, and catches the job at some
+ * point. Then one request overtakes it at point after point, or it overtakes another held job, or any requests and faults come. Afterwards
+ * everything is read, often from a new owner. The {@link Model} checks the responses.
  */
 final class Races {
     private static final long HOUR_MS = 3_600_000;
@@ -26,7 +42,10 @@ final class Races {
     private final Traffic traffic;
     private final List<ErasingClient> erasers;
     /** The kinds that the plan allows; some more than once. */
-    private final List<JobKind> kinds = new ArrayList<>(List.of(JobKind.FOLD, JobKind.READ, JobKind.PRUNING));
+    private final List<JobKind> kinds = new ArrayList<>(List.of(FOLD, READ, PRUNING));
+
+    /** The stream that the present race is about. */
+    private History stream;
 
     Races(World world, Site site, Faults faults, Traffic traffic, List<ErasingClient> erasers) {
         this.world = world;
@@ -37,16 +56,19 @@ final class Races {
         this.traffic = traffic;
         this.erasers = erasers;
         if (plan.hasTier()) {
-            kinds.addAll(List.of(JobKind.UPLOAD, JobKind.UPLOAD, JobKind.UPLOAD));
+            kinds.addAll(List.of(UPLOAD, UPLOAD));
+        }
+        if (!plan.settings().getOrDefault("tier.local_max_age", "none").equals("none")) {
+            kinds.addAll(plan.inCluster() ? List.of(COPY, COPY, COPY, COPY) : List.of(COPY));
         }
         if (plan.young()) {
-            kinds.addAll(List.of(JobKind.MOVE, JobKind.MOVE));
+            kinds.addAll(List.of(MOVE, MOVE));
         }
         if (plan.young() && (plan.smallMemory() || erasesSoon())) {
-            kinds.addAll(List.of(JobKind.COMPACTION, JobKind.COMPACTION, JobKind.COMPACTION));
+            kinds.addAll(List.of(COMPACTION, COMPACTION, COMPACTION));
         }
         for (int i = 0; i < 6 * erasers.size(); i++) {
-            kinds.add(JobKind.SWEEP);
+            kinds.add(SWEEP);
         }
     }
 
@@ -63,19 +85,25 @@ final class Races {
     }
 
     private void race(JobKind kind) throws IOException {
-        world.trace("a race in " + kind);
-        boolean filesLeave = kind == JobKind.PRUNING || (kind != JobKind.FOLD && dice.oneIn(3));
-        prepare(kind, filesLeave);
-        Holds.Trap trap = world.holds.trap(kind, dice.nextInt(dice.oneIn(2) ? 8 : 30));
-        long waitMs = provoke(kind);
-        for (int left = 1 + dice.nextInt(4); left > 0 && await(trap, waitMs); left--) {
+        List<History> fitting =
+                traffic.streams().stream().filter(one -> fits(one, kind)).toList();
+        stream = dice.oneOf(fitting.isEmpty() || dice.oneIn(5) ? traffic.streams() : fitting);
+        world.trace("a race in " + kind + " of " + stream.id);
+        prepare(kind);
+        Holds.Trap trap =
+                world.holds.trap(kind, kind == COPY ? 1 + dice.nextInt(4) : dice.nextInt(dice.oneIn(2) ? 5 : 25));
+        if (await(trap, provoke(kind))) {
             world.note("races in " + kind);
             aimAt(trap);
-            overtake(kind, trap);
-            trap.open();
-            // The same job is likely to be caught again, a little further on.
-            trap = world.holds.trap(kind, dice.nextInt(12));
-            waitMs = 1_000;
+            int way = kind == COPY ? 5 : dice.nextInt(6);
+            if (way < 3) {
+                trap = walk(kind, trap);
+            } else if (way == 3 && kind != READ) {
+                overtakeAnother(trap);
+            }
+            if (way != 3 && trap.hasCaught() && (way > 3 || dice.oneIn(2))) {
+                disturb(kind, trap);
+            }
         }
         trap.open();
         if (dice.oneIn(4)) {
@@ -84,14 +112,26 @@ final class Races {
         }
         site.run(0);
         site.awaitResponses();
-        if (kind == JobKind.SWEEP || kind == JobKind.COMPACTION) {
+        if (kind == SWEEP || kind == COMPACTION) {
             for (ErasingClient eraser : erasers) {
                 eraser.checkSweep();
             }
         }
+        site.run(dice.nextInt(300));
         traffic.read();
     }
 
+    private boolean fits(History candidate, JobKind kind) {
+        boolean isYoung = site.find(candidate.kind.stream) instanceof KeeperStream kept && kept.isYoung();
+        return candidate.finish == null
+                && switch (kind) {
+                    case MOVE, COMPACTION -> isYoung;
+                    case COPY, PRUNING -> !isYoung && candidate.kind.outlivesHours();
+                    default -> true;
+                };
+    }
+
+    @CanIgnoreReturnValue
     private boolean await(Holds.Trap trap, long ms) {
         return world.time.runUntil(() -> trap.hasCaught() || !site.isServed(), ms) && trap.hasCaught();
     }
@@ -107,22 +147,24 @@ final class Races {
     // ---- reasons for a job
 
     /** Gives the job something to work on. */
-    private void prepare(JobKind kind, boolean filesLeave) throws IOException {
-        if (kind == JobKind.SWEEP) {
+    private void prepare(JobKind kind) throws IOException {
+        if (kind == SWEEP) {
             erasers.forEach(ErasingClient::grow);
         }
-        if (filesLeave || kind == JobKind.READ) {
-            traffic.append();
-            site.awaitResponses();
-            traffic.fold();
-            site.awaitResponses();
+        boolean filesLeave = kind == PRUNING || kind == COPY || (kind != FOLD && dice.oneIn(5));
+        if (filesLeave || kind == READ) {
+            site.owner.await("a fold", appendAndFold(kind == READ ? 1 : 6));
         }
         if (filesLeave) {
             if (plan.kind() == Plan.Kind.SERVER_WITH_TIER) {
-                site.run(plan.defaultLags() ? 70_000 : 8_000);
+                site.run(uploadLagMs());
             }
-            suspend(dice.oneOf(List.of(2, 26)) * HOUR_MS + dice.nextInt((int) HOUR_MS));
+            suspend((stream.kind.settings.containsKey("roll") ? 2 : 26) * HOUR_MS + dice.nextInt((int) HOUR_MS));
         }
+    }
+
+    private long uploadLagMs() {
+        return plan.defaultLags() ? 70_000 : 8_000;
     }
 
     /** Pauses all processes. The next event of each stream begins a new file, and the older ones may then leave the disk. */
@@ -134,52 +176,108 @@ final class Races {
         site.processes.forEach(process -> process.machine.pause());
         world.time.run(ms);
         site.processes.forEach(process -> process.machine.wake());
-        site.run(plan.inCluster() ? 4_000 : 0);
+        site.run(plan.inCluster() ? 4_000 : 1_000);
     }
 
     /** Gives the time in which the job should come. */
     private long provoke(JobKind kind) {
-        if (kind == JobKind.SWEEP || (kind == JobKind.COMPACTION && !erasers.isEmpty())) {
+        if (kind == SWEEP || (kind == COMPACTION && !erasers.isEmpty())) {
             erasers.forEach(ErasingClient::erase);
             return DUE_MS;
         }
-        for (int left = kind == JobKind.MOVE || kind == JobKind.COMPACTION ? 5 : 1; left > 0; left--) {
-            traffic.append();
-            world.time.run(30);
-        }
-        traffic.fold();
-        if (kind == JobKind.READ) {
-            traffic.read();
-        }
-        if (kind == JobKind.COMPACTION && erasesSoon()) {
+        var unused = kind == READ ? read() : appendAndFold(kind == MOVE || kind == COMPACTION ? 6 : 1);
+        if (kind == COMPACTION && erasesSoon()) {
             traffic.delete(dice);
             return DUE_MS;
         }
-        return kind == JobKind.UPLOAD && !plan.inCluster() ? (plan.defaultLags() ? 70_000 : 8_000) : 4_000;
+        return (kind == UPLOAD || kind == COPY) && !plan.inCluster() ? uploadLagMs() : 4_000;
+    }
+
+    // ---- requests
+
+    private Future<?> appendAndFold(int appends) {
+        if (stream.isGone) {
+            return Future.succeededFuture();
+        }
+        for (int left = appends; left > 0; left--) {
+            world.time.runUntil(traffic.writers().append(stream)::isComplete, 100);
+        }
+        // A fold takes only the events that have left the window.
+        world.time.run(stream.kind.hasWindow() ? 1_100 : 0);
+        return traffic.writers().fold(stream);
+    }
+
+    private Future<?> read() {
+        return stream.isGone
+                ? Future.succeededFuture()
+                : traffic.readers().read(stream, Position.ZERO, dice.oneIn(3), View.LIVE, false);
+    }
+
+    private Supplier<Future<?>> anyRequest(JobKind kind) {
+        if (!erasers.isEmpty() && (kind == SWEEP || dice.oneIn(3))) {
+            ErasingClient eraser = erasers.get(0);
+            return dice.oneIn(2) ? eraser::eraseAny : eraser::appendAndFold;
+        }
+        return switch (dice.nextInt(6)) {
+            case 0 -> this::read;
+            case 1 ->
+                () -> stream.isGone
+                        ? Future.succeededFuture()
+                        : traffic.writers().change(stream);
+            default -> () -> appendAndFold(1);
+        };
     }
 
     // ---- while the job is held
 
-    private void overtake(JobKind kind, Holds.Trap trap) throws IOException {
-        for (int left = 1 + dice.nextInt(3); left > 0; left--) {
-            int way = dice.nextInt(20);
-            if (way < (kind == JobKind.SWEEP ? 8 : 3) && !erasers.isEmpty()) {
-                erasers.forEach(dice.oneIn(2) ? ErasingClient::erase : ErasingClient::appendAndFold);
-            } else if (way < 11) {
+    /** Repeats one request at the next points of the job, so that it falls into each window. Gives the last trap. */
+    private Holds.Trap walk(JobKind kind, Holds.Trap first) {
+        Supplier<Future<?>> request = anyRequest(kind);
+        Holds.Trap trap = first;
+        for (int left = 4 + dice.nextInt(12); left > 0 && await(trap, 2_000); left--) {
+            world.time.runUntil(request.get()::isComplete, 500);
+            trap.open();
+            trap = world.holds.trap(kind, dice.nextInt(3));
+        }
+        await(trap, 1_000);
+        return trap;
+    }
+
+    /** Catches a read too, and lets the first job finish before it. */
+    private void overtakeAnother(Holds.Trap first) {
+        world.time.runUntil(appendAndFold(1)::isComplete, 500);
+        Holds.Trap second = world.holds.trap(READ, dice.nextInt(4));
+        var unused = read();
+        erasers.forEach(ErasingClient::readAll);
+        boolean isCaught = await(second, 300);
+        first.open();
+        if (isCaught) {
+            world.note("reads that a job overtakes");
+            world.time.run(2_900);
+        }
+        second.open();
+    }
+
+    private void disturb(JobKind kind, Holds.Trap trap) {
+        if (kind == COPY) {
+            // Retention looks every two seconds.
+            world.time.run(2_200);
+        }
+        for (int left = kind == COPY ? dice.nextInt(2) : 1 + dice.nextInt(3); left > 0; left--) {
+            int way = dice.nextInt(12);
+            if (way < 2 && !erasers.isEmpty()) {
+                erasers.forEach(ErasingClient::erase);
+            } else if (way < 4) {
                 traffic.append();
                 world.time.run(dice.nextInt(50));
                 traffic.fold();
-            } else if (way < 13) {
-                traffic.read();
-            } else if (way < 15) {
-                traffic.change(dice);
-            } else if (way < 16) {
-                traffic.delete(dice);
-            } else if (way < 18 && plan.processes() > 1) {
+            } else if (way < 6 && !stream.isGone) {
+                var unused = traffic.writers().delete(stream);
+            } else if (way < 9 && plan.processes() > 1) {
                 outliveTerm(trap);
-            } else if (way == 18) {
+            } else if (way < 11) {
                 site.owner.machine.killAfterWrites(dice.nextInt(4));
-            } else if (way == 19) {
+            } else {
                 faults.disturb();
             }
             world.time.run(dice.nextInt(dice.oneIn(2) ? 300 : 2_500));
@@ -195,7 +293,7 @@ final class Races {
                 process.machine.pause();
                 world.time.run(6_000);
                 traffic.append();
-                erasers.forEach(ErasingClient::eraseOneLater);
+                erasers.forEach(ErasingClient::eraseAny);
                 world.time.run(100);
                 traffic.fold();
                 world.time.run(dice.nextInt(1_900));

@@ -49,6 +49,7 @@ class ShardSimulationTest {
                 "races in moves",
                 "races in prunings",
                 "races in uploads",
+                "races in uploads' reads",
                 "races in folds",
                 "races in reads",
                 "checked sweeps",

@@ -34,6 +34,10 @@ enum StreamKind {
         return this != STRIPED && !hasWindow() && members() == 1;
     }
 
+    boolean outlivesHours() {
+        return this != EXPIRING && this != FINISHING;
+    }
+
     boolean hasWindow() {
         return settings.containsKey("acceptance_window");
     }

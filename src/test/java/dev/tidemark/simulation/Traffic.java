@@ -26,13 +26,6 @@ record Traffic(Model model, Writers writers, Readers readers) {
         }
     }
 
-    /** Changes a setting of any stream. */
-    void change(Dice dice) {
-        if (!streams().isEmpty()) {
-            var unused = writers.change(dice.oneOf(streams()));
-        }
-    }
-
     /** Deletes any stream. */
     void delete(Dice dice) {
         if (!streams().isEmpty()) {

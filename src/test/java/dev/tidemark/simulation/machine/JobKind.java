@@ -10,7 +10,9 @@ public enum JobKind {
     BACKUP("read.StreamCopy"),
     COMPACTION("archive.shared.Compaction"),
     MOVE("archive.shared.Moves"),
-    PRUNING("archive.store.Pruning", "tier.owner.SegmentRetention", "tier.owner.TierDeletions"),
+    PRUNING("archive.store.Pruning"),
+    /** The part of an upload that reads the archive. */
+    COPY("archive.ArchiveCopy"),
     UPLOAD("tier.owner.TierUpload", "tier.owner.StreamUpload", "tier.owner.TierObjects"),
     FOLD("fold.FoldCycle", "archive.shared.SharedWriter"),
     READ(
@@ -49,6 +51,6 @@ public enum JobKind {
 
     @Override
     public String toString() {
-        return name().toLowerCase(Locale.ROOT).replace('_', ' ') + "s";
+        return this == COPY ? "uploads' reads" : name().toLowerCase(Locale.ROOT).replace('_', ' ') + "s";
     }
 }
