@@ -75,11 +75,19 @@ class JoinedFaultsTest {
             for (StreamKind stream : List.of(StreamKind.PLAIN, StreamKind.QUIET, StreamKind.STRIPED)) {
                 streams.add(scene.create(stream));
             }
+            if (scene.site.plan.shards() > 1) {
+                streams.add(scene.create(StreamKind.SPREAD));
+            }
             Traffic traffic = new Traffic(scene.model, scene.writers, new Readers(world, scene.site));
             scene.site.aimAt(scene.site.shardOf(StreamKind.PLAIN.stream, 0));
             fault.run(world, dice, scene.site, traffic);
             scene.run(15_000);
-            traffic.append();
+            // A loss is a mismatch in the audit until an event of the same member follows it.
+            for (History stream : streams) {
+                for (int member = 0; member < stream.kind.members(); member++) {
+                    scene.site.owner.await("an append", scene.writers.appendTo(stream, member, 1));
+                }
+            }
             scene.run(12_000);
             streams.forEach(scene::checkWhole);
         });

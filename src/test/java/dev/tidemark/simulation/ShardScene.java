@@ -218,7 +218,9 @@ final class ShardScene extends ScriptedClient {
         Future<Boolean> whole = new Readers(world, site).read(stream, Position.ZERO, false, View.LIVE, false);
         await(whole);
         assertTrue(whole.result());
-        assertAuditAddsUp(stream.kind.stream.value());
+        if (!model.silentLosses.mayHaveRivals(stream)) {
+            assertAuditAddsUp(stream.kind.stream.value());
+        }
     }
 
     /** The ranges that a read of a whole stream names as missing. */

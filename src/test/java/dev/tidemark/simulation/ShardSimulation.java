@@ -394,7 +394,7 @@ final class ShardSimulation implements BackupTraffic.Others {
                 audit = audit(stream);
             }
             world.check(
-                    audit.succeeded() && audit.result().mismatches() == 0,
+                    audit.succeeded() && (audit.result().mismatches() == 0 || model.silentLosses.mayHaveRivals(stream)),
                     "the audit of %s finds %s",
                     stream.id,
                     audit);

@@ -19,6 +19,9 @@ final class SilentLosses {
     private final Site site;
     private final List<Allowance> allowances = new ArrayList<>();
 
+    /** The allowances for events of two owners that didn't know of each other. */
+    private final List<Allowance> ofRivals = new ArrayList<>();
+
     SilentLosses(World world, Site site) {
         this.world = world;
         this.site = site;
@@ -33,6 +36,13 @@ final class SilentLosses {
             }
         }
         return false;
+    }
+
+    /** True if two owners may have given the same ordinals in a stream, which its audit then reports as mismatches. */
+    boolean mayHaveRivals(History stream) {
+        return ofRivals.stream()
+                .anyMatch(allowance ->
+                        stream.events.values().stream().anyMatch(event -> allowance.covers.test(stream, event)));
     }
 
     /** guarantees.md: a single server has lost power just now, and Redis returns to a copy from before. Archived events stay. */
@@ -54,7 +64,7 @@ final class SilentLosses {
     Runnable unsafeTakeOver(Collection<Integer> shards, long pausedMs) {
         // A restore changes that number.
         int count = site.plan.shards();
-        return allowFrom(
+        return allowRivalsFrom(
                 "an unsafe take-over", pausedMs, (stream, event) -> shards.contains(shardOf(stream, event, count)));
     }
 
@@ -63,7 +73,13 @@ final class SilentLosses {
      * claims the tier last decides which stay.
      */
     Runnable twoPrimaries() {
-        return allowFrom("two primaries", world.time.elapsedMs(), (stream, event) -> true);
+        return allowRivalsFrom("two primaries", world.time.elapsedMs(), (stream, event) -> true);
+    }
+
+    private Runnable allowRivalsFrom(String name, long fromMs, BiPredicate<History, History.Sent> isMeant) {
+        Runnable end = allowFrom(name, fromMs, isMeant);
+        ofRivals.add(allowances.get(allowances.size() - 1));
+        return end;
     }
 
     /** Allows the loss of some events that clients learn of from a time on, until the result has run. */
