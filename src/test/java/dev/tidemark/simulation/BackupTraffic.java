@@ -131,7 +131,7 @@ final class BackupTraffic {
                     }
                 }
                 if (copied.equals(ErasingClient.NAME)) {
-                    erasers.forEach(ErasingClient::eraseOneLater);
+                    erasers.forEach(ErasingClient::eraseAny);
                 }
                 world.time.run(dice.nextInt(dice.oneIn(3) ? 2_900 : 300));
             });
