@@ -27,6 +27,7 @@ import java.util.Objects;
  */
 final class Faults {
     private static final long HOUR_MS = 3_600_000;
+    private static final long UPLOAD_PAUSE_MS_MAX = 30_000;
 
     private final World world;
     private final Dice dice;
@@ -37,6 +38,8 @@ final class Faults {
     private long savedBootId;
     private long redisTroubledUntilMs;
     private long lastEndMs;
+    private long tierFailsSinceMs;
+    private long uploadsResumeMs;
 
     Faults(World world, Plan plan, Site site, Model model) {
         this.world = world;
@@ -93,7 +96,7 @@ final class Faults {
                         () -> world.redisReports.losesEnds = true,
                         () -> world.redisReports.losesEnds = false);
             case 11 ->
-                during(
+                tierFault(
                         "the tier refuses some writes",
                         dice.nextInt(10_000),
                         () -> world.refusedWrites =
@@ -101,7 +104,7 @@ final class Faults {
                         () -> world.refusedWrites = "");
             case 12 -> loseRedis();
             case 13 ->
-                during(
+                tierFault(
                         "uploads are late",
                         dice.nextInt(10_000),
                         () -> world.uploadsLateByMs = 1 + dice.nextInt(25_000),
@@ -140,6 +143,16 @@ final class Faults {
                 }
             }
         }
+    }
+
+    /** The uploader doubles its pause after each failure. So the pause grows as long as the faults that it has met in a row, up to a limit. */
+    private void tierFault(String fault, long ms, Runnable begin, Runnable end) {
+        long nowMs = world.time.elapsedMs();
+        tierFailsSinceMs = nowMs > uploadsResumeMs ? nowMs : tierFailsSinceMs;
+        long pauseMs = Math.min(UPLOAD_PAUSE_MS_MAX, nowMs + ms - tierFailsSinceMs + 1_000);
+        uploadsResumeMs = Math.max(uploadsResumeMs, nowMs + ms + pauseMs);
+        site.troubleUntil(uploadsResumeMs);
+        during(fault, ms, begin, end);
     }
 
     private void during(String fault, long ms, Runnable begin, Runnable end) {
@@ -208,7 +221,7 @@ final class Faults {
 
     private void tierOutage(int percent) {
         if (plan.hasTier()) {
-            during(
+            tierFault(
                     "the tier fails",
                     2_000 + dice.nextInt(15_000),
                     () -> world.failingRequestsPercent = percent,

@@ -287,7 +287,12 @@ final class Site {
 
     /** Notes a fault that lasts so long from now. */
     void trouble(long ms) {
-        troubledUntilMs = Math.max(troubledUntilMs, world.time.elapsedMs() + ms + RECOVERY_MS);
+        troubleUntil(world.time.elapsedMs() + ms + RECOVERY_MS);
+    }
+
+    /** Notes the time at which the shard has got over a fault. */
+    void troubleUntil(long elapsedMs) {
+        troubledUntilMs = Math.max(troubledUntilMs, elapsedMs);
     }
 
     /** The time since when an owner with its archives serves undisturbed; may lie ahead. */
