@@ -73,6 +73,12 @@ final class BackupTraffic {
         if (!leaving.isEmpty() && dice.oneIn(2)) {
             var unused = backups.run(true, dice.oneIn(3) ? new SlowReader(leaving) : new Trapped(leaving));
         } else {
+            if (!erasers.isEmpty() && dice.oneIn(2)) {
+                // The files still have these payloads when the backup reads them.
+                erasers.forEach(ErasingClient::grow);
+                erasers.forEach(ErasingClient::erase);
+                others.pause(500);
+            }
             if (dice.oneIn(5)) {
                 backups.killAfterWrites(dice.nextInt(12));
             }
