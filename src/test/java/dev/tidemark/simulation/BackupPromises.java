@@ -61,6 +61,9 @@ final class BackupPromises {
     private final Map<Part, Seen> seen;
     private final Map<History, Due> due = new LinkedHashMap<>();
 
+    /** True if events have become due during the run. Only a restore shows those. */
+    boolean owesMore;
+
     BackupPromises(World world, Site site, Model model, BackupStore store) {
         this.world = world;
         this.site = site;
@@ -86,7 +89,7 @@ final class BackupPromises {
     /** Notes events that a group has passed before its journal is copied. The backup must have those too. */
     void passed(History stream, Collection<Position> events) {
         if (due.containsKey(stream)) {
-            due.get(stream).events.addAll(events);
+            owesMore |= due.get(stream).events.addAll(events);
         }
     }
 

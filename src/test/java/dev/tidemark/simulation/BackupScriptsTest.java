@@ -1,14 +1,63 @@
 package dev.tidemark.simulation;
 
 import static dev.tidemark.simulation.StreamKind.SPREAD;
+import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import dev.tidemark.event.id.Position;
 import dev.tidemark.event.id.StreamName;
+import dev.tidemark.group.GroupId;
+import dev.tidemark.group.Groups;
+import dev.tidemark.group.Start;
+import dev.tidemark.group.Take;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.Test;
 
 /** Backups beside other clients. {@link BackupPromises} checks each run. */
 class BackupScriptsTest {
+    @Test
+    void aBackupGetsBlanksForErasedEventsThatNoSweepHasReached() throws Exception {
+        ShardScene.play(Plan.Kind.SERVER, "", scene -> {
+            scene.create("secrets", Map.of());
+            Position first = scene.append("secrets", "<<first>>");
+            scene.archive("secrets", "<<second>>");
+            scene.await(scene.site.call(
+                    "erase",
+                    backend -> backend.erasures().event(new StreamName("secrets"), ErasingClient.text(first))));
+            new Backups(scene.world, scene.site, scene.model, scene.writers).complete();
+            assertEquals(1, scene.world.counts.get("erased events in backups"));
+        });
+    }
+
+    @Test
+    void aBackupGetsTheEventsThatAGroupTakesBeforeItsJournalIsCopied() throws Exception {
+        ShardScene.play(Plan.Kind.SERVER, "", scene -> {
+            History stream = scene.create(StreamKind.PLAIN);
+            GroupId group = new GroupId(stream.kind.stream, "workers");
+            scene.await(scene.site.call(
+                    "create", backend -> backend.groups().put(group, Start.EARLIEST, Map.of(), Groups.Existing.KEEP)));
+            Backups backups = new Backups(scene.world, scene.site, scene.model, scene.writers);
+            List<Position> taken = new ArrayList<>();
+            assertTrue(backups.run(true, new BackupRequests.Meanwhile() {
+                @Override
+                public void beforeFold(StreamName copied) {
+                    if (copied.isJournal()) {
+                        scene.append(stream);
+                        Take all = new Take("worker", 100, 1 << 20, 0, List.of(), Take.Mode.PLAIN, 1);
+                        var take = scene.site.call(
+                                "take", backend -> backend.groups().take(group, all));
+                        taken.addAll(stream.see(take.result().events()));
+                        backups.passed(stream, taken);
+                    }
+                }
+            }));
+            assertEquals(3, taken.size());
+        });
+    }
+
     @Test
     void aSpreadStreamThatIsDeletedDuringItsFirstBackupLeavesNoDamage() throws Exception {
         NodeScene.play(scene -> {

@@ -156,7 +156,7 @@ final class BackupTraffic {
         @Override
         public void beforeFold(StreamName copied) {
             for (History stream : List.copyOf(model.all())) {
-                if (copied.equals(stream.kind.stream.journal()) && !stream.isGone && site.isServed() && dice.oneIn(4)) {
+                if (copied.equals(stream.kind.stream.journal()) && !stream.isGone && site.isServed() && dice.oneIn(2)) {
                     site.owner.await("an append", writers.append(stream));
                     take(stream);
                 }

@@ -174,7 +174,7 @@ final class Backups {
         world.check(unrecorded.isEmpty(), "in the backup, %s", unrecorded);
         var claims = new BackupPromises.Claims(new TreeSet<>(List.of(warning.split("[:,;] "))), holes);
         promises.checkObjects(claims);
-        if (restores) {
+        if (restores || promises.owesMore) {
             Map<StreamName, RestoredStream> before = restored;
             boolean hasStream = TierContents.of(store).streams().stream()
                     .anyMatch(stream -> !stream.record().id().name().isHidden());
