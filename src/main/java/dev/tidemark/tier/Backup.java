@@ -210,7 +210,8 @@ public final class Backup {
             store.put(name, file);
             known.record = new ObjectStore.Stored(name, Files.size(file));
         } finally {
-            Files.delete(file);
+            // A mark that fails has removed the file already.
+            Files.deleteIfExists(file);
         }
         known.records++;
     }

@@ -2,6 +2,7 @@ package dev.tidemark.simulation;
 
 import static dev.tidemark.simulation.StreamKind.SPREAD;
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.tidemark.event.id.Position;
@@ -18,6 +19,20 @@ import org.junit.jupiter.api.Test;
 
 /** Backups beside other clients. {@link BackupPromises} checks each run. */
 class BackupScriptsTest {
+    /** The lifetime needs a mark of the format, which is written before the record. */
+    @Test
+    void aFailedWriteIsNotReportedAsAMissingTemporaryFile() throws Exception {
+        ShardScene.play(Plan.Kind.SERVER, "", scene -> {
+            scene.create("timed", Map.of("expire_after", "1h"));
+            scene.run(20_000);
+            for (int writes = 0; writes < 3; writes++) {
+                Backups backups = new Backups(scene.world, scene.site, scene.model, scene.writers);
+                backups.killAfterWrites(writes);
+                assertFalse(backups.run(true, BackupRequests.NOTHING));
+            }
+        });
+    }
+
     @Test
     void aBackupGetsBlanksForErasedEventsThatNoSweepHasReached() throws Exception {
         ShardScene.play(Plan.Kind.SERVER, "", scene -> {
