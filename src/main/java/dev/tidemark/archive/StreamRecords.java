@@ -7,7 +7,6 @@ import dev.tidemark.catalog.RecordText;
 import dev.tidemark.catalog.StreamRecord;
 import dev.tidemark.event.id.StreamId;
 import dev.tidemark.event.id.StreamName;
-import dev.tidemark.runtime.Points;
 import java.io.IOException;
 import java.nio.file.DirectoryNotEmptyException;
 import java.nio.file.Files;
@@ -247,7 +246,6 @@ public final class StreamRecords {
 
     /** The record in a folder, or null if there is none. */
     public static @Nullable StreamRecord read(Path folder) throws IOException {
-        Points.pass();
         String text;
         try {
             text = Files.readString(folder.resolve(FILE));

@@ -571,14 +571,14 @@ public abstract class ArchiveContract {
         };
     }
 
-    private static Event marked(long ms, long ordinal, String id, long seq) {
+    static Event marked(long ms, long ordinal, String id, long seq) {
         Position at = at(ms, 0);
         RequestMark mark = new RequestMark(new BodyHash(ordinal, seq), RequestIds.of(List.of(at, at(ms, 1))));
         EventExtras extras = new EventExtras(new Producer(id, 0, seq), mark, List.of());
         return new Event(at, at, ordinal, Event.NO_TIME, false, "application/json", extras, new byte[] {'1'});
     }
 
-    private static List<StoredRequest> requests(Event... events) {
+    static List<StoredRequest> requests(Event... events) {
         List<StoredRequest> requests = new ArrayList<>();
         for (Event event : events) {
             requests.add(Objects.requireNonNull(StoredRequest.of(event)));

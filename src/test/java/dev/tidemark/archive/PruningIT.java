@@ -10,6 +10,7 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.tidemark.archive.check.ArchiveCheck;
+import dev.tidemark.archive.check.QuickCheck;
 import dev.tidemark.archive.store.StreamArchive;
 import dev.tidemark.archive.store.StreamArchiveIT;
 import dev.tidemark.event.CheckProgress;
@@ -18,13 +19,16 @@ import dev.tidemark.event.Finding;
 import dev.tidemark.event.Limits;
 import dev.tidemark.event.id.Gap;
 import dev.tidemark.event.id.Position;
+import dev.tidemark.support.Overtaken;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -154,5 +158,51 @@ class PruningIT {
         readers.forEach(reader -> assertTrue(reader.join() > 0));
         assertEquals(List.of(), damage(check));
         assertEquals(List.of(), damage(archive.check()));
+    }
+
+    /** The rebuilt archive's first file has no event, so that a second waypoint counts the pruned events too. */
+    @Test
+    void aCopyThatBeginsWithProducersHasNoDamage(@TempDir Path other) {
+        StreamArchive archive = files.open(dir);
+        Event old = ArchiveContract.marked(1, 1, "p", 0);
+        ArchiveContract.fold(archive, List.of(old));
+        archive.appendProducers(Map.of(0, ArchiveContract.requests(old)));
+        List<Event> later = Sample.run(DAY_MS, 2, 3);
+        ArchiveContract.fold(archive, later);
+
+        new StreamRecords(other).create(StreamArchiveIT.RECORD);
+        AtomicLong foldMs = new AtomicLong();
+        try (Archive copies = new Archive(other, Limits.DEFAULT, foldMs::get);
+                ArchiveRebuild rebuild =
+                        new ArchiveRebuild(copies, StreamArchiveIT.RECORD, Position.ZERO, foldMs::set)) {
+            rebuild.take(archive.copy(old.id()).next(1 << 20).excerpts());
+            rebuild.publish();
+        }
+
+        StreamArchive rebuilt = files.open(other);
+        assertEquals(ids(later), ids(readAll(rebuilt)));
+        assertEquals(List.of(), readAll(rebuilt).gaps());
+        assertEquals(
+                List.of(),
+                rebuilt.readReverse(Position.MAX, Position.ZERO, ALL, ALL).gaps());
+        assertEquals(List.of(), damage(rebuilt.check()));
+    }
+
+    @Test
+    void aLookThatAPruningOvertakesMissesNoFile() throws Exception {
+        Overtaken.atEachPoint(point -> {
+            Path root = dir.resolve("at-" + point);
+            var unused = files.days(root, 2, EACH);
+            try (Archive archives = new Archive(root, Limits.DEFAULT, files.wallMs::get)) {
+                StreamArchive archive = archives.stream(StreamArchiveIT.RECORD);
+                archive.open();
+                boolean isOvertaken = Overtaken.run(() -> archive.look(QuickCheck.Look.NONE), point, () -> {
+                    ArchiveContract.fold(archive, Sample.run(2 * DAY_MS, 2 * EACH + 1, EACH));
+                    var next = archive.prune(at(2 * DAY_MS, 0), Long.MAX_VALUE, 0, Position.MAX);
+                });
+                assertEquals(List.of(), archives.troubles().all(), "at point " + point);
+                return isOvertaken;
+            }
+        });
     }
 }

@@ -12,6 +12,7 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -38,15 +39,21 @@ public final class QuickCheck {
      * Looks at the folder and notes what is wrong.
      *
      * @param before result of the last look: if the files are the same since, they aren't looked at
-     * @param view the archive, if it is open; otherwise only the files that a clean stop left are looked at
+     * @param changedMs time of the folder's last change
+     * @param views gives the archive, if it is open; otherwise only the files that a clean stop left are looked at
      */
-    public Look look(Look before, @Nullable ArchiveView view, ArchiveTroubles troubles, StreamId stream) {
-        long changedMs = folder.path().toFile().lastModified();
+    public Look look(
+            Look before,
+            long changedMs,
+            Supplier<@Nullable ArchiveView> views,
+            ArchiveTroubles troubles,
+            StreamId stream) {
+        ArchiveView view = views.get();
         long changed = changedMs * 31 + (view == null ? RollFiles.NONE : view.end().cycle);
         if (changed == before.changed) {
             return before;
         }
-        ProvenEnd proven = view == null ? ProvenEnd.ofMarker(folder.path()) : ProvenEnd.of(view);
+        ProvenEnd proven = provenBy(view);
         int[] cycles = folder.cycles();
         List<String> aside = folder.names().stream()
                 .filter(name -> name.contains(RollFiles.SUFFIX + ArchiveFolder.DAMAGED))
@@ -58,8 +65,16 @@ public final class QuickCheck {
             return new Look(changed, files);
         }
         Map<String, String> wrong = run(cycles, proven);
+        if (!wrong.isEmpty() && provenBy(views.get()).cycle() != proven.cycle()) {
+            // The newest file is another by now, so a pruning may have removed the one that we miss.
+            return Look.NONE;
+        }
         troubles.looked(stream, wrong, file -> Files.exists(folder.path().resolve(file)));
         return new Look(changed, wrong.isEmpty() ? files : files + 1);
+    }
+
+    private ProvenEnd provenBy(@Nullable ArchiveView view) {
+        return view == null ? ProvenEnd.ofMarker(folder.path()) : ProvenEnd.of(view);
     }
 
     /**

@@ -30,6 +30,12 @@ public class Disk {
         return directory.toFile().getUsableSpace();
     }
 
+    /** Time of the last change of a directory's entries, Unix milliseconds; 0 if it is missing. */
+    public long changedMs(Path directory) {
+        BlockingCalls.check();
+        return directory.toFile().lastModified();
+    }
+
     /** Waits until everything written to the file, also through mappings, is on disk. */
     public void force(Path file) throws IOException {
         BlockingCalls.check();

@@ -35,7 +35,10 @@ public final class QueueInTier {
      * @param hasFolder true if a folder's copy reaches a position. The recent part is worth nothing after a hole
      */
     public Position copiedOf(StreamId stream, Position copied, BiPredicate<StreamId, Position> hasFolder) {
-        rows.copiedThrough = copied.ms();
+        // Before the first look at the tier, the end of the restored queue stands.
+        if (!copied.equals(Position.ZERO)) {
+            rows.copiedThrough = copied.ms();
+        }
         RowState state = queue.state(stream);
         if (state == null) {
             return Position.ZERO;

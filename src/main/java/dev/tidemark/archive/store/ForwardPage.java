@@ -38,6 +38,8 @@ public final class ForwardPage {
     private Position seen;
     /** True if something unreadable was passed since then. */
     private boolean hole;
+    /** The key of the oldest waypoint. If its file has no event, the next waypoint has that key too. */
+    private Position removed = Position.ZERO;
 
     /**
      * @param events takes the events with {@code after < id <= limit}
@@ -109,7 +111,9 @@ public final class ForwardPage {
             }
             hole = false;
         } else if (excerpt.isWaypoint()) {
-            if (!oldest && excerpt.compareKey(seen) > 0) {
+            if (oldest) {
+                removed = excerpt.key();
+            } else if (excerpt.compareKey(seen) > 0 && excerpt.compareKey(removed) > 0) {
                 damagedUpTo(excerpt.key());
             }
             hole = false;

@@ -29,6 +29,7 @@ import dev.tidemark.event.id.OrdinalRange;
 import dev.tidemark.event.id.Position;
 import dev.tidemark.event.id.StreamId;
 import dev.tidemark.runtime.JobLock;
+import dev.tidemark.runtime.Points;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -325,6 +326,7 @@ public final class StreamArchive implements ArchiveAppender, ArchiveCopy.Source 
 
     @Override
     public StreamRecord record() throws IOException {
+        Points.pass();
         StreamRecord record = StreamRecords.read(path());
         if (record == null) {
             throw new IOException(path() + " has no " + StreamRecords.FILE);
@@ -695,8 +697,15 @@ public final class StreamArchive implements ArchiveAppender, ArchiveCopy.Source 
 
     /** Looks quickly for missing files, as {@link QuickCheck#look} does, and notes them in {@link Archive#troubles}. */
     public QuickCheck.Look look(QuickCheck.Look before) {
-        ArchiveView now = opened ? view : null;
-        return files.isDeleted() ? before : new QuickCheck(folder).look(before, now, archive.troubles(), id);
+        return files.isDeleted()
+                ? before
+                : new QuickCheck(folder)
+                        .look(
+                                before,
+                                archive.disk().changedMs(path()),
+                                () -> opened ? view : null,
+                                archive.troubles(),
+                                id);
     }
 
     @Override

@@ -149,6 +149,21 @@ class QueueLimitsTest {
     }
 
     @Test
+    void aCompactionBeforeTheFirstLookAtTheTierLeavesStreamsCopied() {
+        Device device = begin(1, MIB, 64 * MIB).get(0);
+        device.fold(5);
+        scene.restart();
+        var unused = new QueueSuccession(scene.queue);
+        Position restored = SharedLog.at(scene.queue.log().end());
+        QueueInTier tier = scene.queue.inTier();
+
+        assertEquals(Position.ZERO, tier.copiedOf(device.id, Position.ZERO, (folder, through) -> true));
+        scene.compact();
+
+        assertEquals(device.archive.watermark(), tier.copiedOf(device.id, restored, (folder, through) -> true));
+    }
+
+    @Test
     void aCopyOfSeveralPagesStandsInForTheDiskAndIsToldFromAnotherHistory() {
         Medium.InMemory disk = new Medium.InMemory();
         scene = new QueueScene(disk, race, new QueueOptions(MIB, 60_000, 64 * MIB).forNewData());

@@ -4,6 +4,7 @@ import dev.tidemark.archive.data.Disk;
 import dev.tidemark.archive.format.RollFileHeader;
 import dev.tidemark.event.id.StreamName;
 import dev.tidemark.runtime.Points;
+import java.io.File;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
@@ -18,6 +19,7 @@ import java.util.Arrays;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Random;
 import java.util.stream.Stream;
 
@@ -50,6 +52,15 @@ final class SimulatedDisk extends Disk {
     public long usableBytes(Path directory) {
         Points.pass();
         return Files.exists(directory) && !machine.isDiskFull ? world.freeBytes : 0;
+    }
+
+    /** A hash of names and sizes. The real time would decide whether two changes fall into one tick of the clock. */
+    @Override
+    public long changedMs(Path directory) {
+        File[] files = Objects.requireNonNullElse(directory.toFile().listFiles(), new File[0]);
+        return Stream.of(files)
+                .mapToLong(file -> (file.getName() + " " + file.length()).hashCode())
+                .sum();
     }
 
     @Override
