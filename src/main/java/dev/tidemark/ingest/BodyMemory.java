@@ -3,7 +3,7 @@ package dev.tidemark.ingest;
 import dev.tidemark.event.id.Problem;
 import dev.tidemark.runtime.Clock;
 import java.util.Comparator;
-import java.util.HashSet;
+import java.util.LinkedHashSet;
 import java.util.PriorityQueue;
 import java.util.Set;
 
@@ -43,7 +43,7 @@ public final class BodyMemory {
 
     private final long bytesMax;
     private final Clock clock;
-    private final Set<Share> arriving = new HashSet<>();
+    private final Set<Share> arriving = new LinkedHashSet<>();
     /** Large bodies that haven't begun to come; the next one first. */
     private final PriorityQueue<Share> waiting = new PriorityQueue<>(Comparator.comparingLong(share -> share.rank));
 

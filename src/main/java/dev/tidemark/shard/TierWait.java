@@ -5,9 +5,9 @@ import dev.tidemark.runtime.Workers;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
 import io.vertx.core.Vertx;
-import java.util.Set;
+import java.util.Queue;
 import java.util.concurrent.Callable;
-import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ConcurrentLinkedQueue;
 
 /** An interim owner's wait for the archives: its state for health, and the reads that are held meanwhile. Any thread. */
 public final class TierWait implements Workers {
@@ -18,8 +18,8 @@ public final class TierWait implements Workers {
     private final Vertx vertx;
     private final CallerContext callers;
 
-    /** The reads that wait. */
-    private final Set<Promise<Void>> held = ConcurrentHashMap.newKeySet();
+    /** The reads that wait, oldest first. */
+    private final Queue<Promise<Void>> held = new ConcurrentLinkedQueue<>();
 
     /** The last failure of the tier; empty if there is none. */
     private volatile String trouble = "";

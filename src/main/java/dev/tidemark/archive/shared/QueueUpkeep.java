@@ -3,6 +3,7 @@ package dev.tidemark.archive.shared;
 import dev.tidemark.archive.ArchiveException;
 import dev.tidemark.event.id.Position;
 import dev.tidemark.event.id.StreamId;
+import java.util.Comparator;
 import java.util.Objects;
 import java.util.Set;
 import java.util.function.Function;
@@ -150,6 +151,7 @@ public final class QueueUpkeep {
                 .first(moved.stream()
                         .filter(row -> !copied.apply(row.head().id())
                                 .isBefore(row.summary().last()))
+                        .sorted(Comparator.comparingLong(row -> row.generation))
                         .map(row -> Change.of(
                                 row.name, row.generation, head -> head == null ? null : head.gone(wallMs.getAsLong())))
                         .toList());
