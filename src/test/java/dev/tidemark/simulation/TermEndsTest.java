@@ -10,10 +10,14 @@ import dev.tidemark.backend.Backend;
 import dev.tidemark.event.ExpectedEnd;
 import dev.tidemark.event.id.Position;
 import dev.tidemark.event.id.Problem;
+import dev.tidemark.event.id.StreamName;
 import dev.tidemark.ingest.AppendRequest;
 import dev.tidemark.ingest.AppendResult;
 import dev.tidemark.ingest.ProducerHeaders;
 import dev.tidemark.livelog.FakeLiveLog;
+import dev.tidemark.read.ReadPage;
+import dev.tidemark.read.ReadRequest;
+import dev.tidemark.read.View;
 import dev.tidemark.simulation.machine.World;
 import dev.tidemark.support.Seed;
 import io.vertx.core.Future;
@@ -22,6 +26,7 @@ import java.util.function.Function;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Rare orders of steps around the end of a term, as the {@link JoinedFaults} and the model {@code Succession.pml} make them. */
@@ -57,6 +62,40 @@ class TermEndsTest {
                 old.await("an append", append);
                 assertEquals(Problem.Kind.UNAVAILABLE, ((Problem) append.cause()).kind(), append::toString);
             }
+        });
+    }
+
+    /** Such a read ends at its limit, before the end of its range. */
+    private static boolean hasCompleteNewest(NodeScene scene, StreamName name) {
+        ReadRequest request = new ReadRequest(null, null, null, null, 1, true, View.LIVE, true);
+        Future<ReadPage> page = scene.end(scene.site()
+                .send(
+                        name,
+                        "the newest event",
+                        backend -> backend.reads().scan(name, request).compose(scan -> scan.next(1, 1 << 16))));
+        return page.succeeded() && page.result().complete();
+    }
+
+    private static boolean hasLength(NodeScene scene, StreamName name) {
+        return scene.end(scene.site()
+                        .send(name, "the length", backend -> backend.reads().length(name)))
+                .succeeded();
+    }
+
+    @ParameterizedTest
+    @EnumSource(names = {"PLAIN", "SPREAD"})
+    void anOwnerThatWaitsForTheTierKnowsNeitherTheNewestEventNorTheLength(StreamKind kind) throws Exception {
+        NodeScene.play(scene -> {
+            scene.create(kind);
+            assertTrue(hasCompleteNewest(scene, kind.stream) && hasLength(scene, kind.stream));
+            scene.site().trouble(60_000);
+            scene.world().failingRequestsPercent = 100;
+            // An owner can't tell this restart from a Redis that has forgotten a successor.
+            scene.world().saveRedis().run();
+            scene.world().time.run(3_000);
+            assertEquals(
+                    List.of(false, false),
+                    List.of(hasCompleteNewest(scene, kind.stream), hasLength(scene, kind.stream)));
         });
     }
 

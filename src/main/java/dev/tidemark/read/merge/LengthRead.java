@@ -11,9 +11,11 @@ public final class LengthRead {
 
     private LengthRead() {}
 
-    /** Fails if the live log is away, because the length isn't known then. */
+    /** Fails if the live log is unreachable or the shard may have another owner, because the length isn't known then. */
     public static Future<Long> read(StreamSource source) {
-        return source.open().compose(opened -> opened ? count(source) : Future.failedFuture(source.away()));
+        return source.open()
+                .compose(opened ->
+                        opened && source.stream().isOurs() ? count(source) : Future.failedFuture(source.away()));
     }
 
     private static Future<Long> count(StreamSource source) {

@@ -177,7 +177,9 @@ public final class RangeRead implements Reads.Scan {
                 && Position.min(range.through(), snapshot.tail()).isAfter(finalEnd);
         Position end = withProvisional ? snapshot.tail() : finalEnd;
         Position through = Position.min(range.through(), end);
-        boolean known = (snapshot.isOpen() && !source.isCatchingUp())
+        // A successor may have later events. A rising read reports that at its end, but a falling one begins there.
+        boolean mayBeOutdated = request.descending() && !source.stream().isOurs();
+        boolean known = (snapshot.isOpen() && !source.isCatchingUp() && !mayBeOutdated)
                 || !range.through().isAfter(finalEnd);
         boolean earliest = range.start() == ReadRange.Start.EARLIEST;
         PagedRead read;
