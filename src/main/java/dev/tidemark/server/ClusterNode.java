@@ -178,6 +178,11 @@ public final class ClusterNode {
      * @param outside called on a worker, once the node is admitted
      */
     public Future<Void> start(Callable<Listeners> outside) {
+        if (configuration.get(ConfigurationKey.CLUSTER_UNSAFE_TAKEOVER)) {
+            LOG.warn(
+                    "cluster.unsafe_takeover is true: if Redis forgets a take-over while object storage is unreachable,"
+                            + " events can be lost without a gap");
+        }
         return HeartbeatThread.start(network.forHeartbeats(), vertx, network::probe)
                 .map(steps.next("joining the cluster in Redis and in the tier"))
                 .compose(this::newNode)

@@ -238,7 +238,8 @@ class QueueRacesTest {
         for (Step step : IN_MEMORY) {
             begin(new Medium.InMemory(), shape);
             Predicate<String> isUnlocked = point -> point.matches(".* (entries|index)[.](append|force|publish|prune)")
-                    && !scene.queue.writer().writing.isHeldByCurrentThread();
+                    && !Thread.currentThread()
+                            .equals(scene.queue.writer().writing.owner());
             assertFalse(race.run(() -> take(step), isUnlocked, () -> {}), step + " " + race.heldAt);
         }
     }
