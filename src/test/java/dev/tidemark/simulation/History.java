@@ -100,6 +100,12 @@ final class History {
     /** True if an append has failed in this process. */
     boolean hadRefusal;
 
+    /** The last time at which Redis has refused an append. */
+    long refusedMs = -1;
+
+    /** True if Redis has taken an append that was on its way during a refusal. That append couldn't name the refused ordinals. */
+    boolean hasPassedRefusal;
+
     /** The time of the last creation, change or deletion, and the part of them that the tier must have by now. */
     long changedMs;
 

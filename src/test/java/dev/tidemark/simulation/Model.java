@@ -172,7 +172,7 @@ final class Model {
             lostSinceStart.set(shard);
         }
         for (History stream : all()) {
-            stream.mayHaveGap |= stream.hadRefusal && !stream.kind.isFinalWhenRead();
+            stream.mayHaveGap |= stream.hasPassedRefusal || (stream.hadRefusal && !stream.kind.isFinalWhenRead());
             if (lostSinceStart.get(shard)) {
                 // A start can't tell which streams are newer than the loss. Only memory had some records of groups.
                 stream.mayHaveGap = true;

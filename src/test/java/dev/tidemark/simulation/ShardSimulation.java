@@ -11,6 +11,7 @@ import dev.tidemark.read.StreamAudit;
 import dev.tidemark.read.View;
 import dev.tidemark.runtime.ClientMemory;
 import dev.tidemark.runtime.MemoryUse;
+import dev.tidemark.shard.Shard;
 import dev.tidemark.simulation.machine.World;
 import io.vertx.core.Future;
 import java.io.IOException;
@@ -325,14 +326,17 @@ final class ShardSimulation implements BackupTraffic.Others {
                 && !model.hasLostData()) {
             streams().stream()
                     .filter(stream -> stream.kind.members() == 1
-                            && site.shard(site.shardOf(stream.kind.stream, 0))
-                                    .interim()
-                                    .isPresent())
+                            && servesAsInterim(site.shard(site.shardOf(stream.kind.stream, 0))))
                     .forEach(consumers::list);
             streams().forEach(writers::repeat);
             streams().forEach(this::appendStale);
             burst();
         }
+    }
+
+    /** After a change of Redis, an interim owner waits for the tier like any other. */
+    private static boolean servesAsInterim(Shard shard) {
+        return shard.interim().isPresent() && !shard.figures().live().liveLog().waitsForTier();
     }
 
     // ---- the end

@@ -52,6 +52,9 @@ final class Writers {
         int member = -1;
 
         long sentMs;
+        /** The elapsed time at the last attempt. */
+        long attemptMs;
+
         long losses;
         boolean isAcknowledged;
     }
@@ -217,6 +220,7 @@ final class Writers {
                 .onSuccess(ids -> {
                     world.count("stores");
                     event.attemptsUnderWay = 0;
+                    stream.hasPassedRefusal |= request.attemptMs <= stream.refusedMs;
                     if (!stream.isGone) {
                         stream.place(event, ids.get(0));
                     }
@@ -326,7 +330,7 @@ final class Writers {
 
     private void sendMany(List<Request> parts, boolean shared) {
         ProducerHeaders producer = shared ? ProducerHeaders.NONE : parts.get(0).producer;
-        parts.forEach(Writers::attempt);
+        parts.forEach(this::attempt);
         ManyRequest request = new ManyRequest(
                 shared ? FramedPart.TYPE : "application/vnd.tidemark.events+ndjson",
                 null,
@@ -383,7 +387,8 @@ final class Writers {
         return body;
     }
 
-    private static void attempt(Request request) {
+    private void attempt(Request request) {
+        request.attemptMs = world.time.elapsedMs();
         request.events.forEach(
                 event -> event.attemptsUnderWay += request.producer.equals(ProducerHeaders.NONE) ? 0 : 1);
     }
@@ -460,6 +465,7 @@ final class Writers {
         world.trace("< append " + request.events.get(0).number + ": " + ids + " " + result.ack());
         world.count(result.duplicate() ? "duplicates" : "appends");
         request.isAcknowledged = true;
+        request.stream.hasPassedRefusal |= request.attemptMs <= request.stream.refusedMs;
         History stream = Objects.requireNonNullElseGet(
                 model.of(result.cursor().generation()),
                 () -> model.created(
@@ -483,6 +489,10 @@ final class Writers {
     private void refused(Request request, Problem problem) {
         History stream = request.stream;
         stream.hadRefusal |= problem.kind() == Problem.Kind.UNAVAILABLE;
+        if (problem.detail().startsWith("the live log refused")
+                && Problem.Stored.NO.text().equals(problem.fields().get("stored"))) {
+            stream.refusedMs = world.time.elapsedMs();
+        }
         world.check(
                 model.hasLostData() || !problem.detail().contains("hasn't got the archive"),
                 "an append to %s needs the tier",
