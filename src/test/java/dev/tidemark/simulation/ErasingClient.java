@@ -230,7 +230,7 @@ final class ErasingClient {
 
     /** Reads the whole stream again and again, while an erasure is under way. */
     private void readBeside(Future<?> erasing, boolean descending, int readsLeft) {
-        Predicate<Position> isErased = erasedNow();
+        Predicate<Position> isErased = hiddenNow();
         List<Position> due = List.copyOf(events.keySet());
         ReadRequest all = new ReadRequest(null, null, null, null, Long.MAX_VALUE, descending, View.LIVE, true);
         Map<Position, String> got = new TreeMap<>();
@@ -254,7 +254,7 @@ final class ErasingClient {
 
     /** Subscribes from the earliest event for a second. */
     private void follow() {
-        Predicate<Position> isErased = erasedNow();
+        Predicate<Position> isErased = hiddenNow();
         Subscriber subscriber = new EventsOnly(slices -> {
             Map<Position, String> got = byId(slices);
             check(got.keySet().stream().filter(events::containsKey).toList(), got, false, isErased);
@@ -297,6 +297,11 @@ final class ErasingClient {
         }
     }
 
+    /** retention.md: a node that has lost its shard can show erased events until it notices that. */
+    private Predicate<Position> hiddenNow() {
+        return site.hasOustedOwner() ? id -> false : erasedNow();
+    }
+
     private Predicate<Position> erasedNow() {
         Set<Position> singles = Set.copyOf(erased);
         Position horizon = erasedThrough;
@@ -305,7 +310,7 @@ final class ErasingClient {
 
     @CanIgnoreReturnValue
     private Future<?> read() {
-        Predicate<Position> isErased = erasedNow();
+        Predicate<Position> isErased = hiddenNow();
         List<Position> due = List.copyOf(events.keySet());
         return site.send("tail " + NAME, backend -> backend.reads().tail(NAME, 5_000, View.LIVE, 1 << 20))
                 .onSuccess(tail -> check(due, byId(tail.events()), tail.complete(), isErased));

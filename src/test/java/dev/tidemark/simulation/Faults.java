@@ -4,6 +4,7 @@ import dev.tidemark.archive.data.Disk;
 import dev.tidemark.event.id.StreamName;
 import dev.tidemark.livelog.FakeLiveLog;
 import dev.tidemark.livelog.LiveLogException;
+import dev.tidemark.server.config.ConfigurationKey;
 import dev.tidemark.simulation.machine.Dice;
 import dev.tidemark.simulation.machine.SimulatedMachine;
 import dev.tidemark.simulation.machine.World;
@@ -36,6 +37,7 @@ final class Faults {
     private final Model model;
     private Runnable older;
     private long savedBootId;
+    private long savedMs;
     private long redisTroubledUntilMs;
     private long lastEndMs;
     private long tierFailsSinceMs;
@@ -249,6 +251,7 @@ final class Faults {
             world.trace("Redis saves");
             older = world.saveRedis();
             savedBootId = world.bootId;
+            savedMs = world.time.elapsedMs();
         }
     }
 
@@ -258,7 +261,10 @@ final class Faults {
             redisFault("Redis changes", 0, () -> changeRedis(world, site), () -> {});
             return;
         }
-        older = savedBootId == site.owner.machine.bootId() ? older : null;
+        // A Redis that is older than the tombstones brings deleted streams back.
+        boolean isRecent =
+                world.time.elapsedMs() - savedMs < site.owner.configuration.get(ConfigurationKey.ERASE_WITHIN);
+        older = isRecent && savedBootId == site.owner.machine.bootId() ? older : null;
         world.note(older == null ? "Redis loses everything" : "Redis comes back older");
         Objects.requireNonNullElse(older, world::emptyRedis).run();
         model.lose(false);

@@ -327,6 +327,13 @@ final class Site {
                 && hasClaim(shard(shard));
     }
 
+    /** True if a node hasn't noticed yet that another has its shard. */
+    boolean hasOustedOwner() {
+        return processes.stream()
+                .anyMatch(process -> IntStream.range(0, plan.shards())
+                        .anyMatch(shard -> process.serving(shard) != null && ownerOf(shard) != process));
+    }
+
     boolean isInterim() {
         return shards().anyMatch(shard -> shard.interim().isPresent());
     }
