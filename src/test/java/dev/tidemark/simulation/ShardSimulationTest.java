@@ -7,6 +7,7 @@ import static org.junit.jupiter.api.Assertions.fail;
 
 import dev.tidemark.archive.Archive;
 import dev.tidemark.support.Seed;
+import dev.tidemark.support.build.Slow;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -23,9 +24,12 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** {@code -Dtidemark.seeds=N} runs more seeds, and {@code -Dtidemark.traces=N} compares more traces. {@code -Dtidemark.seed=N -Dtidemark.trace=true} shows one. */
 class ShardSimulationTest {
-    private static final int SEEDS = 20;
+    private static final int SEEDS = 8;
 
-    /** Both tests use the first seeds. */
+    /** So many seeds meet each feature and fault. */
+    private static final int MEETING_ALL = 20;
+
+    /** All tests use the first seeds. */
     private static final Map<Long, Seeds.Result> RESULTS = new HashMap<>();
 
     private static Seeds.Result run(long seed) throws Exception {
@@ -37,7 +41,16 @@ class ShardSimulationTest {
 
     @Test
     void theShardKeepsItsPromises() throws Exception {
-        long[] seeds = Seed.range(Seed.count(SEEDS)).toArray();
+        check(Seed.range(Seed.count(SEEDS)).toArray());
+    }
+
+    @Test
+    @Slow
+    void theSeedsMeetEachFeatureAndFault() throws Exception {
+        check(Seed.range(MEETING_ALL).toArray());
+    }
+
+    private static void check(long[] seeds) throws Exception {
         Set<String> unmet = new TreeSet<>(List.of(
                 "a start of SERVER",
                 "a start of SERVER_WITH_TIER",
@@ -102,7 +115,7 @@ class ShardSimulationTest {
         System.out.println(counts);
         unmet.removeAll(counts.keySet());
         assertAll(failures);
-        assertTrue(seeds.length < SEEDS || unmet.isEmpty(), "no seed has met " + unmet);
+        assertTrue(seeds.length < MEETING_ALL || unmet.isEmpty(), "no seed has met " + unmet);
     }
 
     /** The other JVM takes the seeds in reverse order, and collects its garbage at other times. Seed 3 has three nodes. */

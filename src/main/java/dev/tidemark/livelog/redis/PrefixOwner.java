@@ -257,6 +257,11 @@ public final class PrefixOwner {
         return check(redis).onFailure(unfit -> runs.released(redis).onComplete(unused -> link.close()));
     }
 
+    /** The same at the start. A failure leaves the link open, so that the caller can find the rights that Redis lacks. */
+    Future<Void> checkFirst(RedisLink link) {
+        return check(new Connection(link));
+    }
+
     Future<Void> check(Commands redis) {
         links.removeIf(old -> !old.isOpen());
         links.add(redis);

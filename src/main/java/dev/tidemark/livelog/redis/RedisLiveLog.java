@@ -122,7 +122,7 @@ public final class RedisLiveLog implements LiveLog {
             if (refusal != null) {
                 return Future.failedFuture(new LiveLogException(Kind.REFUSED, refusal));
             }
-            Future<Void> claimed = lease.renew(() -> takePrefix ? owner.take(link) : owner.check(link));
+            Future<Void> claimed = lease.renew(() -> takePrefix ? owner.take(link) : owner.checkFirst(link));
             return claimed.recover(failure -> NeededCommands.explain(failure, link, replicas.areWanted()))
                     .compose(ours -> {
                         first = new Primary(settings.withAddress(link.address()), clock.monotonicNs());
