@@ -105,7 +105,7 @@ public final class PrefixOwner {
     @FunctionalInterface
     public interface Witness {
         /**
-         * Begins a new look. Completes on the caller's context, and fails if there is no answer.
+         * Begins a new look. Completes on the caller's context, and fails if there is no response.
          *
          * @param hasChanged true if Redis has another run or has lost our claim; false if it only doesn't report its run
          */
@@ -505,7 +505,7 @@ public final class PrefixOwner {
         closed = true;
     }
 
-    /** Tells that nothing is written any more, so that the next process needn't watch our beat, or wait for the tier. */
+    /** Notes that nothing is written any more, so that the next process needn't watch our beat, or wait for the tier. */
     Future<Void> release(RedisLink link) {
         return release(new Connection(link));
     }
