@@ -62,7 +62,7 @@ public final class EndNotes {
         /** Says that more of a stream may be trimmed. */
         void noted(KeeperStream stream);
 
-        /** Tells Redis again of the creations, changes and deletions that it has lost. */
+        /** Writes the creations, changes and deletions again that Redis has lost. */
         Future<Void> retell();
 
         Future<?> pause(long ms);

@@ -26,7 +26,7 @@ final class SuccessorCheck {
     private SuccessorCheck() {}
 
     /**
-     * Takes only a listing for an answer.
+     * Waits for a listing. A time-out or a failure rules out no successor.
      *
      * @param term gives null until the owner may serve
      */
