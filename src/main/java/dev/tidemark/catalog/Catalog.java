@@ -1,6 +1,5 @@
 package dev.tidemark.catalog;
 
-import dev.tidemark.event.Erasure;
 import dev.tidemark.event.StoredFormat;
 import dev.tidemark.event.id.Generation;
 import dev.tidemark.event.id.Problem;
@@ -133,20 +132,7 @@ public final class Catalog {
 
     /** The same for another member, with the head's generation and choices. */
     public CatalogEntry draftMember(StreamRecord head, Membership member) {
-        return found(new StreamRecord(
-                head.id(),
-                head.settings(),
-                head.createdMs(),
-                false,
-                null,
-                0,
-                null,
-                member,
-                null,
-                lastLoss,
-                0,
-                List.of(),
-                Erasure.NONE));
+        return found(StreamRecord.ofNew(head.id(), head.settings(), head.createdMs(), null, member, lastLoss));
     }
 
     private CatalogEntry draft(
@@ -159,20 +145,7 @@ public final class Catalog {
         StreamId id = new StreamId(name, adoption == null ? Generation.random(random) : Generation.adopted(random));
         Map<Setting, Object> chosen = rules.ofNew(id, wanted, byName);
         return new CatalogEntry(
-                new StreamRecord(
-                        id,
-                        chosen,
-                        clock.wallMs(),
-                        false,
-                        adoption,
-                        0,
-                        null,
-                        membership,
-                        null,
-                        lastLoss,
-                        0,
-                        List.of(),
-                        Erasure.NONE),
+                StreamRecord.ofNew(id, chosen, clock.wallMs(), adoption, membership, lastLoss),
                 rules.checked(id, chosen));
     }
 

@@ -15,13 +15,14 @@ import java.util.EnumMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.function.Consumer;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
  * All that is stored about a stream besides its events. {@link RecordText} writes and reads it.
  *
- * <p>A new attribute is a component here and a field in {@link RecordText}; the compiler then asks for it in each copy below. An older server
+ * <p>A new attribute is a component here, and a field in {@link Builder} and in {@link RecordText}. An older server
  * drops an unknown attribute when it writes the record. If that does harm, the attribute counts in {@link #storedFormat} too.
  *
  * @param id name and generation
@@ -129,115 +130,40 @@ public record StreamRecord(
         boolean anew = Stream.of(Setting.values())
                 .anyMatch(
                         setting -> setting.isLifetime() && !Objects.equals(chosen.get(setting), settings.get(setting)));
-        Life next = anew ? lifeAfter(nowMs, 0, keyGoneMs()) : life;
-        return new StreamRecord(
-                id,
-                chosen,
-                createdMs,
-                deleted,
-                from,
-                revision + 1,
-                keyEnds,
-                membership,
-                next,
-                afterLoss,
-                eventsFormat,
-                losses,
-                erasure);
+        return revised(next -> {
+            next.settings = chosen;
+            next.adoption = from;
+            next.life = anew ? lifeAfter(nowMs, 0, keyGoneMs()) : life;
+        });
     }
 
     /** The next revision, with another life; this one if it is the same. */
-    public StreamRecord with(Life next) {
-        return next.equals(life)
-                ? this
-                : new StreamRecord(
-                        id,
-                        settings,
-                        createdMs,
-                        deleted,
-                        adoption,
-                        revision + 1,
-                        keyEnds,
-                        membership,
-                        next,
-                        afterLoss,
-                        eventsFormat,
-                        losses,
-                        erasure);
+    public StreamRecord with(Life other) {
+        return other.equals(life) ? this : revised(next -> next.life = other);
     }
 
     /** The next revision, whose events may have a newer format; this one if they may already. */
     public StreamRecord withEventsFormat(int format) {
-        return format <= eventsFormat
-                ? this
-                : new StreamRecord(
-                        id,
-                        settings,
-                        createdMs,
-                        deleted,
-                        adoption,
-                        revision + 1,
-                        keyEnds,
-                        membership,
-                        life,
-                        afterLoss,
-                        format,
-                        losses,
-                        erasure);
+        return format <= eventsFormat ? this : revised(next -> next.eventsFormat = format);
     }
 
     /** The next revision, with another loss of one stripe; this one if it has that loss. */
     public StreamRecord with(StoredLoss loss) {
         Stream<StoredLoss> others = losses.stream().filter(other -> other.stripe() != loss.stripe());
-        return losses.contains(loss)
-                ? this
-                : withLosses(
-                        revision + 1,
-                        Stream.concat(others, Stream.of(loss))
-                                .sorted(Comparator.comparingInt(StoredLoss::stripe))
-                                .toList());
+        List<StoredLoss> all = Stream.concat(others, Stream.of(loss))
+                .sorted(Comparator.comparingInt(StoredLoss::stripe))
+                .toList();
+        return losses.contains(loss) ? this : revised(next -> next.losses = all);
     }
 
     /** The next revision, with other erasures; this one if they are the same. */
-    public StreamRecord with(Erasure next) {
-        return next.equals(erasure)
-                ? this
-                : new StreamRecord(
-                        id,
-                        settings,
-                        createdMs,
-                        deleted,
-                        adoption,
-                        revision + 1,
-                        keyEnds,
-                        membership,
-                        life,
-                        afterLoss,
-                        eventsFormat,
-                        losses,
-                        next);
+    public StreamRecord with(Erasure other) {
+        return other.equals(erasure) ? this : revised(next -> next.erasure = other);
     }
 
     /** The same revision, as an older server would write it. */
     public StreamRecord withoutLosses() {
-        return withLosses(revision, List.of());
-    }
-
-    private StreamRecord withLosses(long number, List<StoredLoss> next) {
-        return new StreamRecord(
-                id,
-                settings,
-                createdMs,
-                deleted,
-                adoption,
-                number,
-                keyEnds,
-                membership,
-                life,
-                afterLoss,
-                eventsFormat,
-                next,
-                erasure);
+        return new Builder(this).build(same -> same.losses = List.of());
     }
 
     /** A time shortly after this member was made in the place of a lost one; 0 for any other stream. */
@@ -275,85 +201,54 @@ public record StreamRecord(
     /** The next revision, with other ends; this one if they are the same. The end of a loss never goes back. */
     public StreamRecord withKeyEnds(long began, Position lostThrough) {
         KeyEnds ends = new KeyEnds(began, Position.max(lostThrough, lostThrough()));
-        return ends.equals(keyEnds)
-                ? this
-                : new StreamRecord(
-                        id,
-                        settings,
-                        createdMs,
-                        deleted,
-                        adoption,
-                        revision + 1,
-                        ends,
-                        membership,
-                        life,
-                        afterLoss,
-                        eventsFormat,
-                        losses,
-                        erasure);
+        return ends.equals(keyEnds) ? this : revised(next -> next.keyEnds = ends);
     }
 
     /** The next revision of a spread stream's head, in another state; this one if it has that state. */
     public StreamRecord in(Membership.State state) {
-        Membership next = new Membership(0, state);
-        return next.equals(membership)
-                ? this
-                : new StreamRecord(
-                        id,
-                        settings,
-                        createdMs,
-                        deleted,
-                        adoption,
-                        revision + 1,
-                        keyEnds,
-                        next,
-                        life,
-                        afterLoss,
-                        eventsFormat,
-                        losses,
-                        erasure);
+        Membership head = new Membership(0, state);
+        return head.equals(membership) ? this : revised(next -> next.membership = head);
     }
 
     /** The record of an adopted stream's history under another name. Nothing is adopted there any more. */
     StreamRecord past(StreamName name, long nowMs) {
-        Life ended = settings.containsKey(Setting.EXPIRE_AFTER) ? new Life(nowMs, 0) : null;
-        return new StreamRecord(
-                new StreamId(name, id.generation()),
-                settings,
-                createdMs,
-                false,
-                null,
-                0,
-                keyEnds,
-                null,
-                ended,
-                afterLoss,
-                eventsFormat,
-                losses,
-                erasure);
+        return new Builder(this).build(past -> {
+            past.id = new StreamId(name, id.generation());
+            past.deleted = false;
+            past.adoption = null;
+            past.revision = 0;
+            past.membership = null;
+            past.life = settings.containsKey(Setting.EXPIRE_AFTER) ? new Life(nowMs, 0) : null;
+        });
     }
 
     /** The record of the new, empty stream that takes an adopted stream's name. */
     StreamRecord renewed(Generation next, long nowMs, long lastLoss) {
-        return new StreamRecord(
-                new StreamId(id.name(), next),
-                settings,
-                nowMs,
-                false,
-                adoption,
-                0,
-                null,
-                null,
-                null,
-                lastLoss,
-                0,
-                List.of(),
-                Erasure.NONE);
+        return ofNew(new StreamId(id.name(), next), settings, nowMs, adoption, null, lastLoss);
+    }
+
+    /** The record of a stream that is being created. */
+    static StreamRecord ofNew(
+            StreamId id,
+            Map<Setting, ?> settings,
+            long createdMs,
+            @Nullable Adoption adoption,
+            @Nullable Membership membership,
+            long lastLoss) {
+        return new Builder(id, settings, createdMs).build(first -> {
+            first.adoption = adoption;
+            first.membership = membership;
+            first.afterLoss = lastLoss;
+        });
     }
 
     /** The record that takes this one's place when the stream is deleted. */
     public StreamRecord tombstone() {
-        return new StreamRecord(id, settings, createdMs, true);
+        return new Builder(id, settings, createdMs).build(tombstone -> tombstone.deleted = true);
+    }
+
+    private StreamRecord revised(Consumer<Builder> change) {
+        return new Builder(this).build(change.andThen(next -> next.revision++));
     }
 
     /** The settings that hold for as long as the stream exists. */
@@ -398,5 +293,72 @@ public record StreamRecord(
         }
         int least = life != null ? StoredFormat.LIFETIMES : id.name().isJournal() ? StoredFormat.GROUPS : 1;
         return settings.keySet().stream().mapToInt(StoredFormat::of).reduce(Math.max(least, eventsFormat), Math::max);
+    }
+
+    /** The components of a record while it is made. */
+    private static final class Builder {
+        StreamId id;
+        Map<Setting, ?> settings;
+        final long createdMs;
+        boolean deleted;
+
+        @Nullable
+        Adoption adoption;
+
+        long revision;
+
+        @Nullable
+        KeyEnds keyEnds;
+
+        @Nullable
+        Membership membership;
+
+        @Nullable
+        Life life;
+
+        long afterLoss;
+        int eventsFormat;
+        List<StoredLoss> losses = List.of();
+        Erasure erasure = Erasure.NONE;
+
+        /** Begins with a managed stream that was never changed. */
+        Builder(StreamId id, Map<Setting, ?> settings, long createdMs) {
+            this.id = id;
+            this.settings = settings;
+            this.createdMs = createdMs;
+        }
+
+        /** Begins with a copy. */
+        Builder(StreamRecord from) {
+            this(from.id, from.settings, from.createdMs);
+            deleted = from.deleted;
+            adoption = from.adoption;
+            revision = from.revision;
+            keyEnds = from.keyEnds;
+            membership = from.membership;
+            life = from.life;
+            afterLoss = from.afterLoss;
+            eventsFormat = from.eventsFormat;
+            losses = from.losses;
+            erasure = from.erasure;
+        }
+
+        StreamRecord build(Consumer<Builder> change) {
+            change.accept(this);
+            return new StreamRecord(
+                    id,
+                    settings,
+                    createdMs,
+                    deleted,
+                    adoption,
+                    revision,
+                    keyEnds,
+                    membership,
+                    life,
+                    afterLoss,
+                    eventsFormat,
+                    losses,
+                    erasure);
+        }
     }
 }
