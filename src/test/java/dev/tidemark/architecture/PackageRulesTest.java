@@ -36,6 +36,7 @@ import dev.tidemark.livelog.source.RedisSources;
 import dev.tidemark.shard.Shard;
 import dev.tidemark.shard.state.ShardState;
 import dev.tidemark.shard.state.TakeOver;
+import java.util.List;
 import java.util.Set;
 
 /** The package table of ARCHITECTURE.md, who owns what, and who may ask for the time. */
@@ -440,6 +441,26 @@ class PackageRulesTest {
                     access -> access.getTarget()
                             .getFullName()
                             .matches(".*[.]archive[.]shared[.]Row[.](change|dueMs).*")));
+
+    /** The rules for losses are pure, so that a table can test them. */
+    @ArchTest
+    static final ArchRule LOSS_RULES_USE_NO_FUTURE_CLOCK_OR_LOGGER = classes()
+            .that()
+            .haveNameMatching(".*[.](LossRules|StripeEvidence)([$].*)?")
+            .should()
+            .onlyDependOnClassesThat(JavaClass.Predicates.resideInAnyPackage(
+                            "java.lang",
+                            "java.util",
+                            "java.util.function",
+                            "java.util.stream",
+                            "org.jspecify..",
+                            "dev.tidemark.event..")
+                    .or(DescribedPredicate.describe(
+                            "are values",
+                            used -> used.getBaseComponentType().isPrimitive()
+                                    || used.getBaseComponentType().isRecord()
+                                    || used.getBaseComponentType().isEnum()
+                                    || List.of("LossRules", "Mint").contains(used.getSimpleName()))));
 
     @ArchTest
     static final ArchRule TIME_COMES_FROM_A_CLOCK = noClasses()

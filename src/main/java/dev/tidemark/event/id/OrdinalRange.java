@@ -19,6 +19,10 @@ public record OrdinalRange(long first, long last) {
         return last - first + 1;
     }
 
+    public boolean contains(long ordinal) {
+        return first <= ordinal && ordinal <= last;
+    }
+
     /**
      * True if the ordinals tell how many events were lost, in case they are lost. Where nobody knows the number, as can happen in adopted
      * streams, the next event has an ordinal in another block of 2^32. Such a range stands for at least one event.

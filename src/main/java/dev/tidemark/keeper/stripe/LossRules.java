@@ -1,0 +1,261 @@
+package dev.tidemark.keeper.stripe;
+
+import dev.tidemark.catalog.StoredLoss;
+import dev.tidemark.event.Event;
+import dev.tidemark.event.id.EventId;
+import dev.tidemark.event.id.Gap;
+import dev.tidemark.event.id.OrdinalRange;
+import dev.tidemark.event.id.OrdinalSet;
+import dev.tidemark.event.id.Position;
+import dev.tidemark.keeper.ArchivedState.Archived;
+import dev.tidemark.keeper.stripe.StripeEvidence.Loaded;
+import dev.tidemark.livelog.LiveLogState;
+import java.util.List;
+import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Decides which events of a stripe are lost when it opens. A loss before an existing event shows by the ordinals, after the load. A loss at
+ * the end needs other evidence, which the fence would destroy, so it is decided first. Pure functions of the {@link StripeEvidence}.
+ */
+final class LossRules {
+    private LossRules() {}
+
+    // ---- before the fence ----
+
+    /** The signs of a loss at the end. Each returns the last position that a lost event may have had, or {@link Position#ZERO}. */
+    enum EndRule {
+        /** Neither the archive nor the key has the last acknowledged entry. */
+        ACKNOWLEDGED_IS_MISSING(e -> when(lacksAcknowledged(e), e.acknowledged().entry())),
+        /** The key has less than the archive proves that it had, so Redis went back. */
+        KEY_IS_OLDER(
+                e -> when(!e.start().isAllFolded() && isKeyOlder(e), e.start().lastId())),
+        /** Files of the archive were lost, and the key doesn't have their newest event either. */
+        FILES_ARE_LOST(e -> when(
+                e.archived().lastOrdinal()
+                        > Math.max(e.archived().endOrdinal(), e.key().newestOrdinal()),
+                e.archived().once())),
+        /** The shared queue notes a loss at the end without an ordinal. */
+        QUEUE_LOST_ITS_END(e -> when(isQueueShort(e), e.archived().once())),
+        /** A damaged last entry of the shared queue looks like a torn one. If its events are trimmed, only the copy of W shows them. */
+        WATERMARK_WAS_HIGHER(e -> e.key().copiedWatermark()),
+        /** The start suspects a loss in the whole shard or member. */
+        START_SUSPECTS(e -> e.start().suspected()),
+        /** No event follows the recorded loss yet. */
+        RECORDED_IS_LAST(LossRules::recordedAtEnd),
+        /** The key had an entry that is gone. It wasn't trimmed, since trimmed entries are at or below W. */
+        ENTRY_IS_GONE(e -> when(!endsWithFence(e), e.key().state().lastGenerated()));
+
+        final Function<StripeEvidence, Position> through;
+
+        EndRule(Function<StripeEvidence, Position> through) {
+            this.through = through;
+        }
+    }
+
+    /** The last position that a lost event may have had after all that were found; {@link Position#ZERO} if nothing suggests a loss. */
+    static Position lostAtEnd(StripeEvidence e) {
+        Position through = Position.ZERO;
+        for (EndRule rule : EndRule.values()) {
+            through = Position.max(through, rule.through.apply(e));
+        }
+        if (e.stripe().isEndKnown() || !through.isAfter(EventId.BEGINNING)) {
+            return Position.ZERO;
+        }
+        // All stripes share W, so events of another stripe may have moved W past the entry that this stripe lacks.
+        return through.isAfter(e.newest())
+                ? through
+                : when(lacksAcknowledged(e), e.newest().next());
+    }
+
+    /** True if the data directory shows the loss at the end also without the record, which older versions don't read. */
+    static boolean isWitnessed(StripeEvidence e) {
+        return !lostAtEnd(e).equals(Position.ZERO)
+                && (lacksAcknowledged(e) || e.start().suspected().isAfter(e.newest()));
+    }
+
+    static boolean needsCopiedWatermark(StripeEvidence e) {
+        LiveLogState key = e.key().state();
+        return e.stripe().isYoung()
+                && !e.acknowledged().isExact()
+                && !e.start().isAllFolded()
+                && key.last().equals(Position.ZERO)
+                && Mint.isFence(key.lastGenerated())
+                && key.lastGenerated().isAfter(e.archived().watermark());
+    }
+
+    static boolean needsNewestOrdinal(StripeEvidence e) {
+        return !e.key().state().last().equals(Position.ZERO)
+                && (e.unarchived() != null
+                        || e.stripe().stripes() > 1
+                        || e.archived().lastOrdinal() > e.archived().endOrdinal()
+                        || e.acknowledged().ordinal() > e.archived().lastOrdinal());
+    }
+
+    private static Position when(boolean applies, Position through) {
+        return applies ? through : Position.ZERO;
+    }
+
+    private static boolean lacksAcknowledged(StripeEvidence e) {
+        return e.acknowledged().ordinal()
+                > Math.max(e.archived().lastOrdinal(), e.key().newestOrdinal());
+    }
+
+    /** Stripes share W, so a stripe with few events may rightly end below W. Its newest ordinal decides then. */
+    private static boolean isKeyOlder(StripeEvidence e) {
+        LiveLogState key = e.key().state();
+        if (e.acknowledged().ordinal() >= 0 && e.acknowledged().isExact()) {
+            // The last acknowledged entry is known for certain, so that one decides.
+            return false;
+        }
+        if (!key.exists() || e.stripe().stripes() == 1) {
+            return !key.exists() || key.lastGenerated().isBefore(e.archived().watermark());
+        }
+        long newest = e.key().newestOrdinal();
+        return (key.lastGenerated().equals(Position.ZERO) || newest > 0)
+                && newest < e.archived().lastOrdinal();
+    }
+
+    private static boolean isQueueShort(StripeEvidence e) {
+        Gap archived = e.archived().untold();
+        return e.stripe().isYoung() && (archived == null || e.archived().once().isAfter(archived.to()));
+    }
+
+    private static Position recordedAtEnd(StripeEvidence e) {
+        StoredLoss stored = e.unarchived();
+        return stored == null
+                ? Position.ZERO
+                : when(stored.isPassedOver() && stored.ordinal() > e.key().newestOrdinal(), stored.through());
+    }
+
+    private static boolean endsWithFence(StripeEvidence e) {
+        Position last = e.key().state().lastGenerated();
+        StoredLoss recorded = e.recorded();
+        return Mint.isFence(last)
+                || (recorded != null && last.isAfter(recorded.through()) && Mint.isFenceOf(recorded, last));
+    }
+
+    // ---- after the load ----
+
+    /**
+     * The missing events of a stripe, at its end or before it.
+     *
+     * @param through {@link Position#ZERO} if none are missing
+     * @param loss the same as the record must have them; null if there are none, or if events mark both ends
+     */
+    record Missing(
+            Position after, Position through, @Nullable StoredLoss loss) {}
+
+    /** The range of the ordinals that are missing before an event, and the highest of them; 0 if there is none. */
+    private record Holes(Position after, Position through, long last) {}
+
+    /** The recorded loss that an event may follow by now; null if there is none. The entries around its end decide that. */
+    static @Nullable StoredLoss mayBeFollowed(StripeEvidence e) {
+        StoredLoss stored = e.unarchived();
+        return stored != null && stored.isPassedOver() && lostAtEnd(e).equals(Position.ZERO) ? stored : null;
+    }
+
+    /** @param isFinished true if the stream has a finish, after which nothing can be lost */
+    static Missing missing(StripeEvidence e, Loaded loaded, boolean isFinished) {
+        Position atEnd = when(!isFinished, lostAtEnd(e));
+        StoredLoss stored = e.unarchived();
+        StoredLoss followed = followed(e, loaded);
+        OrdinalSet known = new OrdinalSet();
+        if (followed != null) {
+            known.add(followed.ordinal());
+        }
+        loaded.events().forEach(event -> known.addAll(event.voided()));
+        Holes holes = loaded.isWindowed() ? holesInWindow(e.archived(), loaded, known) : holesInOrder(loaded, known);
+        Position after = holes.after;
+        Position through = holes.through;
+        boolean hasEnd = !atEnd.equals(Position.ZERO);
+        if (stored != null
+                && (followed != null
+                        || (hasEnd && stored.ordinal() > loaded.lastOrdinal())
+                        || (!stored.isPassedOver() && stored.ordinal() == holes.last))) {
+            // The recorded loss is found again, and keeps its ends. Only a further loss widens it.
+            boolean isAlone = holes.last == 0
+                    && e.archived().endOrdinal() == e.archived().lastOrdinal()
+                    && (followed != null || stored.ordinal() == loaded.lastOrdinal() + 1);
+            after = isAlone ? stored.from() : Position.min(after, stored.from());
+            through = holes.last <= stored.ordinal() ? stored.through() : Position.max(through, stored.through());
+        }
+        through = Position.max(through, atEnd);
+        Gap archived = e.archived().untold();
+        if (archived != null) {
+            after = Position.min(after, archived.from());
+            through = Position.max(through, archived.to());
+        }
+        int stripe = e.stripe().index();
+        if (hasEnd) {
+            return new Missing(after, through, new StoredLoss(stripe, after, through, loaded.lastOrdinal() + 1, true));
+        }
+        if (followed != null && (!loaded.isWindowed() || holes.last < followed.ordinal())) {
+            return new Missing(after, through, followed);
+        }
+        boolean needsRecord = loaded.isWindowed() && holes.last > 0;
+        return new Missing(
+                after, through, needsRecord ? new StoredLoss(stripe, after, through, holes.last, false) : null);
+    }
+
+    /**
+     * The recorded loss, if the entries around its end fit it. They don't if its events are back, or if more is missing before the next
+     * event: an older version may have found a further loss there, and recorded nothing.
+     */
+    private static @Nullable StoredLoss followed(StripeEvidence e, Loaded loaded) {
+        StoredLoss stored = mayBeFollowed(e);
+        List<Event> around = loaded.aroundRecorded();
+        if (stored == null || around.isEmpty()) {
+            return null;
+        }
+        Event next = around.get(around.size() - 1);
+        Position suspected = e.start().suspected();
+        boolean fits = (around.size() == 1 || around.get(0).ordinal() < stored.ordinal())
+                && next.entry().isAfter(stored.through())
+                && next.ordinal() > stored.ordinal()
+                && lastHole(OrdinalSet.of(next.voided()), stored.ordinal(), next.ordinal()) == 0
+                && !(suspected.isAfter(stored.through()) && suspected.isBefore(next.entry()));
+        return fits ? stored : null;
+    }
+
+    /** Ids rise with ordinals, so each hole lies between two neighbours. */
+    private static Holes holesInOrder(Loaded loaded, OrdinalSet known) {
+        Holes holes = null;
+        Position previous = loaded.after();
+        long ordinal = loaded.afterOrdinal();
+        for (Event event : loaded.events()) {
+            long hole = lastHole(known, ordinal, event.ordinal());
+            if (hole > 0) {
+                holes = new Holes(
+                        holes == null ? previous : holes.after, event.id().previous(), hole);
+            }
+            previous = event.id();
+            ordinal = event.ordinal();
+        }
+        return holes == null ? new Holes(previous, Position.ZERO, 0) : holes;
+    }
+
+    /** A missing event may have had any id from the start of its window to the arrival of a later event. */
+    private static Holes holesInWindow(Archived archived, Loaded loaded, OrdinalSet known) {
+        Position lastEntry = Position.ZERO;
+        for (Event event : loaded.events()) {
+            known.add(event.ordinal());
+            lastEntry = event.entry();
+        }
+        long belowArchived = archived.open().stream()
+                .mapToLong(open -> lastHole(known, open.first() - 1, open.last() + 1))
+                .reduce(0, Math::max);
+        long aboveArchived = lastHole(known, archived.lastOrdinal(), loaded.lastOrdinal());
+        Position through = belowArchived > 0
+                ? loaded.lastId()
+                : when(aboveArchived > 0, Position.max(archived.watermark(), EventId.lastBelow(lastEntry)));
+        return new Holes(loaded.after(), through, Math.max(belowArchived, aboveArchived));
+    }
+
+    /** The highest ordinal between two others that isn't known; 0 if all are. */
+    private static long lastHole(OrdinalSet known, long after, long below) {
+        List<OrdinalRange> holes =
+                below > after + 1 ? known.missing(new OrdinalRange(after + 1, below - 1)) : List.of();
+        return holes.isEmpty() ? 0 : holes.get(holes.size() - 1).last();
+    }
+}

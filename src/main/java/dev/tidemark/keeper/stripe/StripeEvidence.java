@@ -1,0 +1,81 @@
+package dev.tidemark.keeper.stripe;
+
+import dev.tidemark.catalog.StoredLoss;
+import dev.tidemark.event.Event;
+import dev.tidemark.event.id.Position;
+import dev.tidemark.keeper.ArchivedState.Archived;
+import dev.tidemark.livelog.LiveLogState;
+import java.util.Collection;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The facts that a {@link StripeOpening} has gathered before the fence. {@link LossRules} decides from them.
+ *
+ * @param recorded the stripe's last loss in the stream's record; null if there is none
+ */
+record StripeEvidence(
+        Stripe stripe,
+        Start start,
+        Archived archived,
+        Acknowledged acknowledged,
+        @Nullable StoredLoss recorded,
+        Key key) {
+
+    /** @param isEndKnown true if this process has created the stream, or if the archive has its finish */
+    record Stripe(int index, int stripes, boolean isYoung, boolean isEndKnown) {}
+
+    /**
+     * @param lastId the highest id that the predecessor may have given
+     * @param isAllFolded true if the predecessor stopped in order, with everything folded
+     * @param suspected end of the losses that may have hit all streams of the shard, or the whole member
+     */
+    record Start(Position lastId, boolean isAllFolded, Position suspected) {}
+
+    /**
+     * The last acknowledged entry, as the data directory has it.
+     *
+     * @param ordinal negative if nothing is known of the stripe
+     * @param isExact false if later acknowledgements may be missing
+     */
+    record Acknowledged(Position entry, long ordinal, boolean isExact) {}
+
+    /**
+     * @param newestOrdinal of the newest entry; 0 if there is none, if that isn't ours, or if no rule needs it
+     * @param copiedWatermark W as a fold has copied it to Redis; {@link Position#ZERO} if no rule needs it
+     */
+    record Key(LiveLogState state, long newestOrdinal, Position copiedWatermark) {}
+
+    /**
+     * The facts that the load adds.
+     *
+     * @param events the newest entries, oldest first; all unfolded ones if {@code isWindowed}
+     * @param after position below the events that follow {@code afterOrdinal}
+     * @param lastOrdinal the highest ordinal in the archive and among the events
+     * @param aroundRecorded the entries next to the end of the recorded loss, at most one on each side
+     * @param lastId the highest id that an event from before the fence can have
+     */
+    record Loaded(
+            Collection<Event> events,
+            boolean isWindowed,
+            Position after,
+            long afterOrdinal,
+            long lastOrdinal,
+            List<Event> aroundRecorded,
+            Position lastId) {}
+
+    /** The position of the newest event that the archive or the key has. */
+    Position newest() {
+        return Position.max(archived.watermark(), key.state.last());
+    }
+
+    /** The recorded loss, unless the archive has it. */
+    @Nullable
+    StoredLoss unarchived() {
+        boolean isOpen = recorded != null
+                && recorded.through().isAfter(archived.watermark())
+                && (recorded.ordinal() > archived.lastOrdinal()
+                        || archived.open().stream().anyMatch(open -> open.contains(recorded.ordinal())));
+        return isOpen ? recorded : null;
+    }
+}
