@@ -35,6 +35,11 @@ public final class ShardIds {
         /** Makes the reservation that was just written to the data directory known to the next owner. */
         Future<Void> keepReservation(AcknowledgedFile acknowledged);
 
+        /** Records a deletion for later starts of a single server, whose tombstones soon go. Never fails. */
+        default Future<Void> keepDeletion(StreamId stream) {
+            return Future.succeededFuture();
+        }
+
         /** Writes a reservation to the Redis of a cluster's shard, unless a missing one must go on showing that Redis has lost everything. */
         default Future<Void> tellRedis(String reservation) {
             return Future.succeededFuture();
@@ -138,6 +143,11 @@ public final class ShardIds {
             removed(stream.id(), stream.stripes());
             throw failure;
         }
+    }
+
+    /** Follows the removal of a deleted stream from Redis, and comes before that of its tombstone. Never fails. */
+    public Future<Void> deleted(StreamId stream) {
+        return store.keepDeletion(stream);
     }
 
     /** Frees the notes of a deleted stream, also of stripes that no keeper has opened. May block. */

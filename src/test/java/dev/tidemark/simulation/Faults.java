@@ -261,9 +261,9 @@ final class Faults {
             redisFault("Redis changes", 0, () -> changeRedis(world, site), () -> {});
             return;
         }
-        // A Redis that is older than the tombstones brings deleted streams back.
-        boolean isRecent =
-                world.time.elapsedMs() - savedMs < site.owner.configuration.get(ConfigurationKey.ERASE_WITHIN);
+        // A Redis that is older than a cluster's tombstones brings deleted streams back.
+        boolean isRecent = !plan.inCluster()
+                || world.time.elapsedMs() - savedMs < site.owner.configuration.get(ConfigurationKey.ERASE_WITHIN);
         older = isRecent && savedBootId == site.owner.machine.bootId() ? older : null;
         world.note(older == null ? "Redis loses everything" : "Redis comes back older");
         Objects.requireNonNullElse(older, world::emptyRedis).run();

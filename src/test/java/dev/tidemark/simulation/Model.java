@@ -1,7 +1,5 @@
 package dev.tidemark.simulation;
 
-import dev.tidemark.archive.ArchiveTroubles;
-import dev.tidemark.archive.StreamRecords;
 import dev.tidemark.event.id.Generation;
 import dev.tidemark.event.id.Position;
 import dev.tidemark.event.id.StreamId;
@@ -11,7 +9,6 @@ import dev.tidemark.stream.LiveStream;
 import java.util.BitSet;
 import java.util.Collection;
 import java.util.LinkedHashMap;
-import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.TreeMap;
@@ -34,9 +31,6 @@ final class Model {
 
     /** The shards that haven't started since the last loss. */
     private final BitSet lostSinceStart = new BitSet();
-
-    /** True once Redis was restored from a backup, whatever the plan. */
-    boolean wasRestored;
 
     private long losses;
     /** Nodes that have seen a loss also doubt an owner that starts and dies soon after it. */
@@ -115,19 +109,6 @@ final class Model {
             }
         }
         return present;
-    }
-
-    /**
-     * The deleted streams and journals that an older Redis names again. A single server can't tell them from those on a disk that isn't
-     * mounted, and refuses them until they are deleted once more.
-     */
-    List<StreamId> withoutFolders() {
-        return plan.loss() != Plan.Loss.NEWEST && !wasRestored
-                ? List.of()
-                : site.shard(0).figures().archive().troubles().all().stream()
-                        .filter(trouble -> trouble.file().equals(StreamRecords.FILE))
-                        .map(ArchiveTroubles.Trouble::stream)
-                        .toList();
     }
 
     void deleted(History stream) {

@@ -32,7 +32,6 @@ record OlderRedis(World world, Dice dice, Site site, Traffic traffic) {
             losePower(copiedMs, way == 2);
         }
         older.run();
-        traffic.model().wasRestored = true;
         traffic.model().lose(false);
         site.trouble(0);
         site.start();

@@ -5,7 +5,6 @@ import dev.tidemark.archive.ArchiveTroubles;
 import dev.tidemark.cluster.LocalShards;
 import dev.tidemark.event.id.Position;
 import dev.tidemark.event.id.StreamId;
-import dev.tidemark.event.id.StreamName;
 import dev.tidemark.keeper.KeeperStream;
 import dev.tidemark.read.StreamAudit;
 import dev.tidemark.read.View;
@@ -162,20 +161,6 @@ final class ShardSimulation implements BackupTraffic.Others {
     @Override
     public void pause(long ms) throws IOException {
         site.run(ms);
-        for (int tries = 0; !model.withoutFolders().isEmpty(); tries++) {
-            StreamId absent = model.withoutFolders().get(0);
-            StreamName name = absent.name();
-            world.check(tries < 100, "%s can't be given up", name);
-            world.note("an older Redis names a deleted stream");
-            model.all().stream().filter(stream -> stream.id.equals(absent)).forEach(stream -> stream.mayBeGone = true);
-            site.trouble(0);
-            var unused = site.call(
-                    "give up " + name,
-                    backend -> name.isJournal()
-                            ? backend.groups().deleteAll(name.owner())
-                            : backend.ingest().delete(name).<Void>mapEmpty());
-            site.run(500);
-        }
         plan.streams().forEach(model::look);
 
         model.age();

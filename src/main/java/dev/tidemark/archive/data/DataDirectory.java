@@ -352,6 +352,10 @@ public final class DataDirectory implements AutoCloseable {
         return reservation;
     }
 
+    public DeletedFile deleted(Disk disk) {
+        return new DeletedFile(path.resolve("deleted"), disk, DeletedFile.KEPT);
+    }
+
     /** Opens the file of the newest acknowledged entries; the caller must close it. */
     public AcknowledgedFile acknowledged(long bootId) {
         return AcknowledgedFile.open(path.resolve("acknowledged"), bootId);

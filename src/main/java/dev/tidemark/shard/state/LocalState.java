@@ -14,6 +14,7 @@ import dev.tidemark.catalog.StreamRecord;
 import dev.tidemark.catalog.YoungStreams;
 import dev.tidemark.event.id.Generation;
 import dev.tidemark.event.id.Position;
+import dev.tidemark.event.id.StreamId;
 import dev.tidemark.keeper.IdReservation;
 import dev.tidemark.keeper.KeeperStream;
 import dev.tidemark.livelog.LiveLog;
@@ -49,8 +50,10 @@ public final class LocalState implements ShardState {
     private final Vertx vertx;
     private final Found found;
     private final FormatGate formats;
+    private final DeletedStreams deleted;
 
-    private LocalState(Vertx vertx, Found found) {
+    private LocalState(Vertx vertx, Found found, DeletedStreams deleted) {
+        this.deleted = deleted;
         formats = new FormatMarks(vertx, found.data()::mark);
         this.vertx = vertx;
         this.found = found;
@@ -59,6 +62,7 @@ public final class LocalState implements ShardState {
     /** Fills a new directory from the tier. Then starts Redis and lists the streams on disk, both at the same time. */
     public static Future<ShardState> open(Machine machine, ShardOptions options, DataDirectory data, StartSteps steps) {
         Vertx vertx = machine.vertx();
+        DeletedStreams deleted = new DeletedStreams(vertx, data.deleted(machine.disk()));
         return Future.succeededFuture()
                 .map(steps.next("fetching the streams from the tier"))
                 .compose(named -> fill(machine, options, data))
@@ -105,19 +109,23 @@ public final class LocalState implements ShardState {
                             .compose(registry -> vertx.executeBlocking(() -> {
                                 SharedFiles.Opened onDisk = listed.result().young();
                                 Map<String, String> others = new HashMap<>(registry);
+                                StreamRecords.Listing folders = deleted.takeFrom(
+                                        others,
+                                        listed.result().folders(),
+                                        onDisk.queue().catalog());
                                 Set<Generation> young = takeYoung(others, onDisk.queue());
                                 return new Found(
                                         data,
                                         live.result(),
                                         records,
-                                        unlessSpread(listed.result().folders().comparedWith(others)),
+                                        unlessSpread(folders.comparedWith(others)),
                                         archive,
                                         null,
                                         Evidence.Claims.NONE,
                                         new Found.Young(onDisk.queue(), onDisk.own(), young, Position.ZERO));
                             }));
                 })
-                .map(found -> new LocalState(vertx, found));
+                .map(found -> new LocalState(vertx, found, deleted));
     }
 
     /**
@@ -234,6 +242,11 @@ public final class LocalState implements ShardState {
     @Override
     public Future<Void> keepReservation(AcknowledgedFile acknowledged) {
         return vertx.executeBlocking(Executors.callable(acknowledged::force)).mapEmpty();
+    }
+
+    @Override
+    public Future<Void> keepDeletion(StreamId stream) {
+        return deleted.add(stream);
     }
 
     @Override

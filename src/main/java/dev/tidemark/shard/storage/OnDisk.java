@@ -91,9 +91,10 @@ public class OnDisk implements Storage {
                 stream -> rules().prunable().of(stream),
                 ground.clock());
         fold = FoldWorkers.over(ports, callers, foldLanes(), trims() / foldLanes());
+        RecordedDeletions admin = new RecordedDeletions(managed, ground.ids());
         folders = new ArchiveStreamStore(
-                found.archive(), found.records(), managed, fold, ground.ids()::creating, this::removed);
-        store = new StreamStore(young.queue(), folders, managed, fold, this::leftRedis, callers);
+                found.archive(), found.records(), admin, fold, ground.ids()::creating, this::removed);
+        store = new StreamStore(young.queue(), folders, admin, fold, this::leftRedis, callers);
         ChildRedis child = found.live().child();
         scrubbing = child == null ? null : child.newScrubbing(ground.options().eraseWithinMs());
     }

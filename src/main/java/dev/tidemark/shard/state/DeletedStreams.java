@@ -1,0 +1,87 @@
+package dev.tidemark.shard.state;
+
+import dev.tidemark.archive.StreamRecords;
+import dev.tidemark.archive.data.DeletedFile;
+import dev.tidemark.catalog.RecordText;
+import dev.tidemark.catalog.StreamRecord;
+import dev.tidemark.catalog.YoungStreams;
+import dev.tidemark.event.id.Generation;
+import dev.tidemark.event.id.StreamId;
+import dev.tidemark.runtime.CallerContext;
+import io.vertx.core.Future;
+import io.vertx.core.Vertx;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.concurrent.Executors;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** Remembers the deletions of a single server, and repeats them at a start if an older copy of Redis has undone them. Any thread. */
+final class DeletedStreams {
+    private static final Logger LOG = LoggerFactory.getLogger(DeletedStreams.class);
+
+    private final Vertx vertx;
+    private final DeletedFile file;
+
+    // Guarded by this object.
+    private final List<Generation> waiting = new ArrayList<>();
+    private Future<Void> lastWrite = Future.succeededFuture();
+
+    DeletedStreams(Vertx vertx, DeletedFile file) {
+        this.vertx = vertx;
+        this.file = file;
+    }
+
+    /** Records a deletion. Those that come during a write share the next one. Never fails, because deletions must free a full disk. */
+    synchronized Future<Void> add(StreamId stream) {
+        waiting.add(stream.generation());
+        if (waiting.size() == 1) {
+            lastWrite = lastWrite
+                    .compose(before -> vertx.executeBlocking(Executors.callable(() -> file.add(takeWaiting())), false))
+                    .onFailure(failure -> LOG.warn("{}", failure.getMessage()))
+                    .transform(written -> Future.succeededFuture());
+        }
+        return CallerContext.of(vertx).here(lastWrite);
+    }
+
+    private synchronized List<Generation> takeWaiting() {
+        List<Generation> taken = List.copyOf(waiting);
+        waiting.clear();
+        return taken;
+    }
+
+    /**
+     * Takes the deleted streams out of a copy of the registry. Blocks.
+     *
+     * @return the listing with these streams as unfinished deletions
+     */
+    StreamRecords.Listing takeFrom(Map<String, String> registry, StreamRecords.Listing folders, YoungStreams young) {
+        Set<StreamId> onDisk = Stream.concat(folders.streams().stream(), folders.unfinished().stream())
+                .map(StreamRecord::id)
+                .collect(Collectors.toSet());
+        List<StreamRecord> onlyInRedis = new TreeMap<>(registry)
+                .entrySet().stream()
+                        .map(entry -> RecordText.described(entry.getKey(), entry.getValue()))
+                        .filter(Objects::nonNull)
+                        .filter(record -> !record.id().name().isShared()
+                                && !onDisk.contains(record.id())
+                                && !young.has(record.id()))
+                        .toList();
+        Set<Generation> deleted = file.among(
+                onlyInRedis.stream().map(record -> record.id().generation()).collect(Collectors.toSet()));
+        List<StreamRecord> unfinished = new ArrayList<>(folders.unfinished());
+        for (StreamRecord record : onlyInRedis) {
+            if (deleted.contains(record.id().generation())) {
+                registry.remove(record.id().name().value());
+                unfinished.add(record.tombstone());
+            }
+        }
+        return new StreamRecords.Listing(folders.streams(), unfinished, folders.absent(), folders.bad());
+    }
+}
