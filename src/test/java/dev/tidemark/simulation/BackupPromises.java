@@ -52,6 +52,9 @@ final class BackupPromises {
      */
     record Claims(Set<String> incomplete, Set<String> holes) {}
 
+    /** http.md: the order of a stream with stripes is final a few milliseconds after an append, plus the delays of the simulated network. */
+    static final long STRIPES_FINAL_MS = 350;
+
     private final World world;
     private final Site site;
     private final Model model;
@@ -73,9 +76,7 @@ final class BackupPromises {
         losses = model.losses();
         seen = look();
         for (History stream : model.all()) {
-            Position through = stream.kind.hasWindow()
-                    ? Position.max(stream.sealed, Position.max(stream.settled, stream.folded))
-                    : Position.MAX;
+            Position through = finalThrough(stream);
             due.put(
                     stream,
                     new Due(
@@ -84,6 +85,26 @@ final class BackupPromises {
                             stream.finish,
                             stream.isGone));
         }
+    }
+
+    /** failures.md: provisional events aren't backed up. */
+    private Position finalThrough(History stream) {
+        if (stream.kind.isFinalWhenRead()) {
+            return Position.MAX;
+        }
+        Position through = Position.max(stream.sealed, Position.max(stream.settled, stream.folded));
+        if (stream.kind.hasWindow()) {
+            return through;
+        }
+        // A fault may keep another stripe's earlier append in flight.
+        boolean isCalm = site.calmSinceMs() <= world.time.elapsedMs();
+        Position passed =
+                site.find(stream.kind.stream) instanceof KeeperStream kept ? kept.finalThrough() : Position.ZERO;
+        return stream.events.values().stream()
+                .filter(event -> !event.id.isAfter(passed)
+                        || (isCalm && event.knownMs + STRIPES_FINAL_MS <= world.time.elapsedMs()))
+                .map(event -> event.id)
+                .reduce(through, Position::max);
     }
 
     /** Notes events that a group has passed before its journal is copied. The backup must have those too. */

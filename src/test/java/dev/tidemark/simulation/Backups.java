@@ -225,6 +225,7 @@ final class Backups {
                 .map(writers::withKey)
                 .toList();
         repeats.forEach(append -> site.owner.await("an append", append.get()));
+        site.run(BackupPromises.STRIPES_FINAL_MS);
         complete();
         Map<History, Position> cuts = new LinkedHashMap<>();
         for (History stream : model.all()) {
