@@ -204,8 +204,10 @@ public final class BackupJob {
         List<BackupCut.Member> copied = new ArrayList<>();
         for (int i = 0; i < members; i++) {
             Part member = whole.ofMember(i);
-            List<Gap> losses = source.end(member).losses();
+            // A restart during the copy may find a loss, or forget one that a later event has taken into the archive.
+            Set<Gap> losses = new LinkedHashSet<>(source.end(member).losses());
             Position last = copy(member, backup.member(i));
+            losses.addAll(source.end(member).losses());
             copied.add(new BackupCut.Member(
                     last,
                     losses.stream().filter(loss -> !last.isAfter(loss.to())).toList()));

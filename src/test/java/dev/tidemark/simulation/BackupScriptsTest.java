@@ -11,6 +11,7 @@ import dev.tidemark.group.GroupId;
 import dev.tidemark.group.Groups;
 import dev.tidemark.group.Start;
 import dev.tidemark.group.Take;
+import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -89,6 +90,42 @@ class BackupScriptsTest {
                 }));
                 assertTrue(stream.isGone);
             }
+        });
+    }
+
+    /** One member loses an event that is final but not archived, and another has archived a later one. */
+    @Test
+    void aBackupHasALossThatAMemberFindsWhileItIsCopied() throws Exception {
+        NodeScene.play(scene -> {
+            History stream = scene.create(SPREAD);
+            AtomicInteger folds = new AtomicInteger();
+            List<Position> lost = new ArrayList<>();
+            assertTrue(scene.backups().run(true, new BackupRequests.Meanwhile() {
+                /** The calls after the first fold begins. The third comes before the request for the frontier. */
+                private int calls;
+
+                @Override
+                public void beside(StreamName copied) throws IOException {
+                    if (folds.get() == 1 && ++calls == 3) {
+                        lost.add(scene.append(stream, 2));
+                        scene.site().run(10);
+                        scene.append(stream, 0);
+                        scene.checkWhole(stream);
+                    }
+                }
+
+                @Override
+                public void beforeFold(StreamName copied) throws IOException {
+                    // The whole stream is folded first, and then each member.
+                    if (folds.incrementAndGet() == 4) {
+                        scene.site().killAll();
+                        scene.shards().emptyRedis();
+                        scene.site().start();
+                        scene.settle();
+                    }
+                }
+            }));
+            assertTrue(stream.mayLack(lost.get(0)));
         });
     }
 }

@@ -2,6 +2,7 @@ package dev.tidemark.simulation;
 
 import dev.tidemark.archive.Archive;
 import dev.tidemark.archive.ArchivePage;
+import dev.tidemark.archive.ArchivedOrdinals;
 import dev.tidemark.archive.StreamRecords;
 import dev.tidemark.archive.data.Disk;
 import dev.tidemark.archive.store.StreamArchive;
@@ -21,12 +22,13 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.NavigableMap;
+import java.util.Objects;
 import java.util.TreeMap;
 
 /**
  * A stream or journal as {@code tidemark restore} writes it.
  *
- * @param gaps those that a read of the archive meets, and those before its first file
+ * @param gaps those that a read of the archive meets, those before its first file, and those after its last event, which a start reports
  * @param damage the findings of the restore
  */
 record RestoredStream(StreamRecord record, NavigableMap<Position, Event> events, List<Gap> gaps, List<String> damage) {
@@ -62,6 +64,10 @@ record RestoredStream(StreamRecord record, NavigableMap<Position, Event> events,
             events.put(event.id(), event);
         }
         gaps.addAll(page.gaps());
+        archive.ordinalsAbove(archive.watermark()).values().stream()
+                .map(ArchivedOrdinals::untold)
+                .filter(Objects::nonNull)
+                .forEach(gaps::add);
         return new RestoredStream(record, events, gaps, damage);
     }
 
