@@ -18,8 +18,11 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.tidemark.archive.Archive;
+import dev.tidemark.archive.format.RollFiles;
+import dev.tidemark.archive.queue.ArchiveFolder;
 import dev.tidemark.event.id.Position;
 import dev.tidemark.event.id.StreamId;
+import dev.tidemark.event.id.StreamName;
 import dev.tidemark.ingest.ProducerHeaders;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -31,6 +34,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -210,6 +214,34 @@ class SweptPlacesTest {
                 s.run(1_000);
             }
             assertEquals(Set.of(), placesOf(s, "a"));
+        });
+    }
+
+    /** A start puts a torn file aside. If nothing of it can be used, a later file gets its name. */
+    @ParameterizedTest
+    @ValueSource(ints = {0, 1})
+    void aTornFileOfTheSharedQueueIsGoneWhenTheSweepEnds(int filesAhead) throws Exception {
+        play(SERVER, YOUNG + " erase_within=1m", s -> {
+            Position id = append(s, "a b").get(0);
+            s.fold("s");
+            s.kill();
+            Path file;
+            try (Stream<Path> all =
+                    Files.walk(s.directory().resolve("archive").resolve(StreamName.SHARED_QUEUE.diskName()))) {
+                file = all.filter(one -> one.toString().endsWith(RollFiles.SUFFIX))
+                        .findAny()
+                        .orElseThrow();
+            }
+            int cycle = RollFiles.HOURLY.cycleOf(file.getFileName().toString()) + filesAhead;
+            Files.copy(file, file.resolveSibling(RollFiles.HOURLY.fileName(cycle) + ArchiveFolder.DAMAGED));
+            s.start();
+            erase(s, id);
+            for (int looks = 0; seam(s).erased().isSweeping(); looks++) {
+                assertTrue(looks < 2_000, s.figures().sweeper().warning());
+                s.run(100);
+            }
+            assertEquals(Set.of(), placesOf(s, "a"));
+            assertSwept(s, "_ b");
         });
     }
 

@@ -1,11 +1,15 @@
 package dev.tidemark.archive.shared;
 
 import dev.tidemark.archive.ArchiveException;
+import dev.tidemark.archive.data.Disk;
 import dev.tidemark.archive.shared.RowState.Mark;
 import dev.tidemark.archive.store.SmallArchive;
 import dev.tidemark.archive.store.Splice;
 import dev.tidemark.event.id.Generation;
 import dev.tidemark.event.id.Problem;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Collection;
@@ -47,6 +51,9 @@ final class Compaction {
     /** The last number of the files that go. */
     private final long cut;
 
+    /** The damaged files from before this compaction. They may have erased events, and go with the last of the older files. */
+    private final List<Path> aside;
+
     private State state = State.CHOOSING;
     /** True once all older files are gone. */
     boolean isComplete;
@@ -65,6 +72,7 @@ final class Compaction {
     Compaction(SharedQueue queue) {
         this.queue = queue;
         log = queue.log();
+        aside = log.aside();
         cut = log.roll();
         // The newest file never goes, so there must be a newer one.
         queue.writer().first(List.of(Change.of(Head.of(Head.Kind.MARK))));
@@ -96,11 +104,24 @@ final class Compaction {
                 }
                 isComplete = queue.writer().locked(() -> log.prune(leaving));
                 gone = leaving;
+                if (isComplete && leaving == cut) {
+                    removeAside();
+                }
                 state = leaving == cut ? State.DONE : State.CHOOSING;
             }
             case DONE -> {}
         }
         return state != State.DONE;
+    }
+
+    private void removeAside() {
+        for (Path file : aside) {
+            try {
+                Files.deleteIfExists(file);
+            } catch (IOException e) {
+                throw Disk.failed(file + " can't be removed", e);
+            }
+        }
     }
 
     private long oldestFileEnd() {

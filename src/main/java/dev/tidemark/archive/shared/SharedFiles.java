@@ -188,14 +188,24 @@ public final class SharedFiles implements Folders {
 
     /** Removes the damaged files that were put aside in one of the queue's folders, if they are older than its first entry. */
     public static void removeAside(Path folder, Position first) throws IOException {
-        for (Path file : Disk.entries(folder)) {
-            String name = String.valueOf(file.getFileName());
-            int end = name.indexOf(RollFiles.SUFFIX + ".");
-            int cycle = end < 0 ? RollFiles.NONE : RollFiles.HOURLY.cycleOf(name.substring(0, end) + RollFiles.SUFFIX);
-            if (cycle != RollFiles.NONE && cycle < RollFiles.HOURLY.cycleOf(first)) {
+        for (Path file : aside(folder)) {
+            if (cycleOfAside(file) < RollFiles.HOURLY.cycleOf(first)) {
                 Files.deleteIfExists(file);
             }
         }
+    }
+
+    /** The roll files that were put aside in one of the queue's folders. */
+    static List<Path> aside(Path folder) throws IOException {
+        return Disk.entries(folder).stream()
+                .filter(file -> cycleOfAside(file) != RollFiles.NONE)
+                .toList();
+    }
+
+    private static int cycleOfAside(Path file) {
+        String name = String.valueOf(file.getFileName());
+        int end = name.indexOf(RollFiles.SUFFIX + ".");
+        return end < 0 ? RollFiles.NONE : RollFiles.HOURLY.cycleOf(name.substring(0, end) + RollFiles.SUFFIX);
     }
 
     private static @Nullable StreamRecord named(Collection<StreamRecord> found, StreamName name) {

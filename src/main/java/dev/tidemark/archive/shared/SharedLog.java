@@ -6,8 +6,10 @@ import dev.tidemark.archive.ArchiveException;
 import dev.tidemark.archive.ArchivePage;
 import dev.tidemark.archive.ArchiveReader;
 import dev.tidemark.archive.QueueCopy;
+import dev.tidemark.archive.data.Disk;
 import dev.tidemark.archive.format.RollFiles;
 import dev.tidemark.archive.store.PayloadRead;
+import dev.tidemark.archive.store.StreamArchive;
 import dev.tidemark.event.Event;
 import dev.tidemark.event.chunk.Chunk;
 import dev.tidemark.event.chunk.ChunkBuilder;
@@ -16,7 +18,9 @@ import dev.tidemark.event.id.Gap;
 import dev.tidemark.event.id.Generation;
 import dev.tidemark.event.id.OrdinalRange;
 import dev.tidemark.event.id.Position;
+import java.io.IOException;
 import java.nio.ByteBuffer;
+import java.nio.file.Path;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -457,6 +461,21 @@ final class SharedLog {
         }
         force(index, events);
         return heads.stream().noneMatch(head -> head.getValue().kind() == Head.Kind.DOUBT);
+    }
+
+    /** The files that were put aside as damaged. */
+    List<Path> aside() {
+        List<Path> all = new ArrayList<>();
+        for (ArchiveAppender archive : List.of(index, entries)) {
+            if (archive instanceof StreamArchive folder) {
+                try {
+                    all.addAll(SharedFiles.aside(folder.path()));
+                } catch (IOException e) {
+                    throw Disk.failed("the shared queue can't be listed", e);
+                }
+            }
+        }
+        return all;
     }
 
     /**
