@@ -24,11 +24,13 @@ import java.nio.file.StandardCopyOption;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.Consumer;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
@@ -40,7 +42,10 @@ public final class Backup {
     private final ObjectStore store;
     private final Map<String, Known> streams = new TreeMap<>();
 
-    private final List<String> holes = new ArrayList<>();
+    /** Includes those of the members. */
+    private final Set<String> holes = new LinkedHashSet<>();
+
+    private final Consumer<String> onHole;
 
     /** The folders of members that were opened, by their numbers. */
     private final Map<Integer, Backup> members = new TreeMap<>();
@@ -62,13 +67,19 @@ public final class Backup {
         private Position erased = Position.ZERO;
     }
 
-    private Backup(ObjectStore store) {
+    private Backup(ObjectStore store, Consumer<String> onHole) {
+        this.onHole = onHole;
         this.store = store;
     }
 
     /** Looks at what a backup has; an empty store is a new one. */
     public static Backup open(ObjectStore store) throws IOException {
-        Backup backup = new Backup(store);
+        return open(store, hole -> {});
+    }
+
+    /** @param onHole gets each of the {@link #holes} before its segment is stored, because no later run can find it */
+    static Backup open(ObjectStore store, Consumer<String> onHole) throws IOException {
+        Backup backup = new Backup(store, onHole);
         for (ObjectStore.Stored object : FormatMark.checked(store.list(StreamObjects.ROOT))) {
             StreamObjects owner = StreamObjects.owning(object.name());
             StreamObjects.Range range = StreamObjects.Range.of(object.name());
@@ -170,7 +181,7 @@ public final class Backup {
     public Backup member(int index) throws IOException {
         Backup member = members.get(index);
         if (member == null) {
-            member = open(new MemberStore(store, index));
+            member = open(new MemberStore(store, index), hole -> report("member " + index + " of " + hole));
             members.put(index, member);
         }
         return member;
@@ -325,16 +336,20 @@ public final class Backup {
         if (stream.name().isJournal()) {
             store.putText(StreamObjects.of(stream).pruned(end), "{}\n", Files.createTempFile("tidemark", ".json"));
         } else if (start.after().isAfter(known.erased)) {
-            holes.add(stream.name() + " isn't complete: the server no longer has the events between "
+            report(stream.name() + " isn't complete: the server no longer has the events between "
                     + Restore.shown(stream, Position.max(end, known.erased)) + " and "
                     + Restore.shown(stream, start.after()));
         }
     }
 
+    private void report(String hole) {
+        if (holes.add(hole)) {
+            onHole.accept(hole);
+        }
+    }
+
     /** The places where an added segment doesn't continue the one before, in words. */
     public List<String> holes() {
-        List<String> all = new ArrayList<>(holes);
-        members.forEach((index, member) -> member.holes.forEach(hole -> all.add("member " + index + " of " + hole)));
-        return all;
+        return List.copyOf(holes);
     }
 }

@@ -57,7 +57,7 @@ public final class BackupJob {
     public void run(List<Listed> streams) throws IOException {
         Set<StreamId> lacking =
                 new LinkedHashSet<>(streams.stream().map(Listed::id).toList());
-        Backup backup = Backup.open(store);
+        Backup backup = Backup.open(store, listener::note);
         backup.streams(lacking);
         BackupRun.lacks(store, lacking);
         try {
@@ -71,7 +71,6 @@ public final class BackupJob {
         } finally {
             BackupRun.lacks(store, lacking);
         }
-        backup.holes().forEach(listener::note);
         failures += backup.holes().size();
     }
 

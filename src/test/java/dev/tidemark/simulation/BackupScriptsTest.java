@@ -128,4 +128,27 @@ class BackupScriptsTest {
             assertTrue(stream.mayLack(lost.get(0)));
         });
     }
+
+    /** The next run continues after the hole, and so can't find it. */
+    @Test
+    void aRunThatIsKilledHasReportedItsHole() throws Exception {
+        ShardScene.play(Plan.Kind.SERVER, ShardScene.FOLDERS, scene -> {
+            History stream = scene.create(StreamKind.AGING);
+            Backups backups = new Backups(scene.world, scene.site, scene.model, scene.writers);
+            backups.complete();
+            for (int files = 0; files < 2; files++) {
+                scene.append(stream);
+                scene.await(scene.writers.fold(stream));
+                scene.stop();
+                scene.world.time.run(3 * StreamKind.PRUNED_MS);
+                scene.start();
+            }
+            scene.append(stream);
+            scene.run(60_000);
+            // The note of the run and the segment.
+            backups.killAfterWrites(2);
+            assertFalse(backups.run(true, BackupRequests.NOTHING));
+            assertEquals(1, scene.world.counts.get("holes in backups"));
+        });
+    }
 }
