@@ -5,6 +5,7 @@ import dev.tidemark.event.id.OrdinalRange;
 import dev.tidemark.event.id.Position;
 import dev.tidemark.livelog.SourceEntry;
 import dev.tidemark.livelog.SourceKey;
+import dev.tidemark.stream.Loss;
 import dev.tidemark.stream.TakeIn;
 import java.util.ArrayList;
 import java.util.List;
@@ -25,7 +26,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class Handover {
     final List<TakeIn.Entry> entries = new ArrayList<>();
-    final List<TakeIn.Loss> losses = new ArrayList<>();
+    final List<Loss> losses = new ArrayList<>();
 
     /** The place and the progress once the stream has these. */
     Place place;
@@ -86,11 +87,11 @@ final class Handover {
     @Nullable
     Position deletedAmongEventsAfter() {
         return losses.stream()
-                .filter(loss -> loss.after().isBefore(reachedBefore)
+                .filter(loss -> loss.from().isBefore(reachedBefore)
                         || entries.stream()
-                                .anyMatch(entry -> entry.id().isAfter(loss.after())
+                                .anyMatch(entry -> entry.id().isAfter(loss.from())
                                         && entry.id().isBefore(loss.through())))
-                .map(TakeIn.Loss::after)
+                .map(Loss::from)
                 .findFirst()
                 .orElse(passesDeleted ? reachedBefore : null);
     }
@@ -154,7 +155,7 @@ final class Handover {
     private void lose(long base, long last, Position after, Position through) {
         long first = Math.max(base, ordinal) + 1;
         if (first <= last) {
-            losses.add(new TakeIn.Loss(new OrdinalRange(first, last), after, through));
+            losses.add(new Loss(0, after, through, new OrdinalRange(first, last), Loss.Kind.UNREAD));
             reached = Position.max(reached, through);
             ordinal = last;
         }

@@ -12,10 +12,8 @@ import dev.tidemark.event.id.Position;
 import dev.tidemark.keeper.KeeperStream;
 import dev.tidemark.read.ReadPage;
 import dev.tidemark.stream.Appends;
-import dev.tidemark.stream.StartLoss;
 import io.vertx.core.Future;
 import java.util.List;
-import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -27,7 +25,7 @@ final class Copies {
     private final CollectPorts ports;
     private final Appends appends;
     private final StartEnds startEnds;
-    private final @Nullable StartLoss loss;
+    private final List<Gap> losses;
 
     final Positions positions = new Positions();
     /** The positions that a load has found, also those of deleted sources. The first walk takes the others over; null after that. */
@@ -54,7 +52,7 @@ final class Copies {
         this.collection = collection;
         this.ports = ports;
         this.appends = appends;
-        loss = collection.lossAtStart();
+        losses = collection.snapshot().losses().ofAcknowledged();
         loaded = checkpoint.positions;
         end = checkpoint.through;
         lastCopy = end;
@@ -62,7 +60,7 @@ final class Copies {
 
     /** True if the collection has lost events since the load, so that the positions may be too high. */
     boolean isOutdated() {
-        return !Objects.equals(loss, collection.lossAtStart());
+        return !losses.containsAll(collection.snapshot().losses().ofAcknowledged());
     }
 
     Position lastCopy() {

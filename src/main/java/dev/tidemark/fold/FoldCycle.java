@@ -11,10 +11,10 @@ import dev.tidemark.keeper.SealedChunks;
 import dev.tidemark.livelog.LiveLogReader;
 import dev.tidemark.livelog.LiveLogTrimmer;
 import dev.tidemark.runtime.Clock;
-import dev.tidemark.stream.KnownLoss;
 import dev.tidemark.stream.LiveStream;
+import dev.tidemark.stream.Loss;
+import dev.tidemark.stream.Losses;
 import dev.tidemark.stream.SafeMark;
-import dev.tidemark.stream.StartLoss;
 import dev.tidemark.stream.StreamSnapshot;
 import io.vertx.core.Future;
 import java.util.ArrayList;
@@ -176,16 +176,14 @@ class FoldCycle {
                 LOG.error("stripe {}: events #{} are lost with files of the archive", fold.stream.stripe(s), range);
                 // A reader that has the last event is told, too.
                 Position last = Position.max(through, end.next());
-                StartLoss start = fold.stream.lossAtStart(s);
-                // The ordinal that the start has passed over stands for the loss that it has found.
-                boolean hasStart =
-                        range.last() >= fold.stream.passedOver(s) && fold.stream.passedOver(s) >= range.first();
+                Losses known = fold.stream.snapshot(s).losses();
+                // The ordinal that the opening has left free stands for the loss that it has found.
                 fold.archive.appendMissing(
                         s,
                         range,
                         true,
                         fold.startWatermark,
-                        start != null && hasStart ? Position.max(last, start.through()) : last);
+                        range.contains(known.freeOrdinal()) ? Position.max(last, known.through()) : last);
             }
         }
         fold.archive.force();
@@ -193,10 +191,13 @@ class FoldCycle {
         fold.searched(lost);
         List<Future<Void>> told = new ArrayList<>();
         for (int s = 0; s < fold.stream.stripes(); s++) {
+            int stripe = s;
             told.add(keepers.lost(
                     fold.stream,
                     s,
-                    fold.loss(s),
+                    fold.lacking.stream()
+                            .filter(loss -> loss.stripe() == stripe)
+                            .toList(),
                     new Gap(end, through, Gap.Reason.LOST),
                     fold.accounted.get(s).through()));
         }
@@ -205,18 +206,14 @@ class FoldCycle {
 
     /** Archives the losses of an adopted stream that no event follows, once all its events are archived. False if there are none. */
     private boolean foldLossesAtEnd(StreamFold fold) {
-        // The keeper publishes losses before the events around them, so the snapshot decides which ones count.
         StreamSnapshot memory = fold.stream.snapshot();
         Position end = fold.archive.readableThrough();
-        List<KnownLoss> losses = fold.stream.losses();
+        List<Loss> losses = memory.losses().all();
         if (losses.isEmpty() || memory.tail().isAfter(end) || fold.isRefolding()) {
             return false;
         }
         OrdinalSet accounted = fold.accounted.get(0).copy();
-        List<SliceCheck.Missing> records = losses.stream()
-                .filter(loss -> loss.ordinals().last() <= memory.lastOrdinal())
-                .flatMap(loss -> SliceCheck.account(loss, accounted).stream())
-                .toList();
+        List<Loss> records = SliceCheck.unread(fold, losses, Long.MAX_VALUE, accounted);
         if (records.isEmpty()) {
             return false;
         }
@@ -297,18 +294,20 @@ class FoldCycle {
 
     // ---- steps 3 to 6 ----
 
-    private static void tell(LiveStream stream, SliceCheck.Missing hole) {
+    private static void tell(LiveStream stream, Loss hole) {
         if (stream.id().generation().isAdopted()) {
             LOG.warn(
                     "{}: {} entries behind {} were gone before they could be read",
                     stream.name(),
                     hole.ordinals().isCounted() ? hole.ordinals().count() : "an unknown number of",
-                    stream.id().generation().idText(hole.after()));
-        } else if (hole.ordinals().count() == 1 && hole.ordinals().first() == stream.passedOver(hole.stripe())) {
+                    stream.id().generation().idText(hole.from()));
+        } else if (hole.ordinals().count() == 1
+                && hole.ordinals().first()
+                        == stream.snapshot(hole.stripe()).losses().freeOrdinal()) {
             LOG.warn(
                     "stripe {}: the archive has a gap after {}, because events from before the start may be lost",
                     stream.stripe(hole.stripe()),
-                    hole.after());
+                    hole.from());
         } else {
             LOG.error(
                     "stripe {}: events #{} are lost: neither memory nor Redis has them",
@@ -319,9 +318,9 @@ class FoldCycle {
 
     private Future<Boolean> write(StreamFold fold, List<Slice> slices, SliceCheck check) {
         List<Slice> rest = slices;
-        for (SliceCheck.Missing hole : check.missing()) {
-            append(fold, rest, hole.at());
-            rest = Slice.after(rest, hole.at());
+        for (Loss hole : check.missing()) {
+            append(fold, rest, SliceCheck.recordedAfter(hole));
+            rest = Slice.after(rest, SliceCheck.recordedAfter(hole));
             append(fold, hole);
         }
         append(fold, rest, check.last());
@@ -340,11 +339,12 @@ class FoldCycle {
         return true;
     }
 
-    private static void append(StreamFold fold, SliceCheck.Missing hole) {
-        if (hole.lost()) {
+    private static void append(StreamFold fold, Loss hole) {
+        boolean isLost = hole.kind() != Loss.Kind.VOID;
+        if (isLost) {
             tell(fold.stream, hole);
         }
-        fold.archive.appendMissing(hole.stripe(), hole.ordinals(), hole.lost(), hole.after(), hole.through());
+        fold.archive.appendMissing(hole.stripe(), hole.ordinals(), isLost, hole.from(), hole.through());
     }
 
     private static void append(StreamFold fold, List<Slice> slices, Position through) {

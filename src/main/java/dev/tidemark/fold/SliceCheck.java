@@ -6,8 +6,7 @@ import dev.tidemark.event.chunk.Slice;
 import dev.tidemark.event.id.OrdinalRange;
 import dev.tidemark.event.id.OrdinalSet;
 import dev.tidemark.event.id.Position;
-import dev.tidemark.stream.KnownLoss;
-import dev.tidemark.stream.StartLoss;
+import dev.tidemark.stream.Loss;
 import dev.tidemark.stream.StripeSnapshot;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -22,16 +21,6 @@ import org.jspecify.annotations.Nullable;
  * have ids at or below that end, too. They must be in this slice or an earlier one, or they are missing.
  */
 final class SliceCheck {
-    /**
-     * Ordinals that no event has.
-     *
-     * @param lost true if they were acknowledged; otherwise they belong to refused appends
-     * @param after position below the missing events
-     * @param at the record of them is written after the events up to this position
-     * @param through position at or above the missing events
-     */
-    record Missing(int stripe, OrdinalRange ordinals, boolean lost, Position after, Position at, Position through) {}
-
     private final StreamFold fold;
     private final List<Slice> slices;
     private final Position last;
@@ -41,7 +30,7 @@ final class SliceCheck {
 
     private final List<OrdinalSet> carried = new ArrayList<>();
     private final long[] arrived;
-    private final List<Missing> missing = new ArrayList<>();
+    private final List<Loss> missing = new ArrayList<>();
 
     /**
      * @param slices the slice to fold next; not empty
@@ -66,7 +55,7 @@ final class SliceCheck {
         }
         // Of records at one place, a kill may leave only the first ones: then none may stand before an unwritten lower
         // one.
-        missing.sort(Comparator.comparing(Missing::at)
+        missing.sort(Comparator.comparing(SliceCheck::recordedAfter)
                 .thenComparing(one -> one.ordinals().first()));
     }
 
@@ -81,13 +70,13 @@ final class SliceCheck {
     }
 
     /** The ordinals that no event has, in the order in which they are written. */
-    List<Missing> missing() {
+    List<Loss> missing() {
         return missing;
     }
 
     /** True if nothing explains some of these ordinals. */
     boolean hasLost() {
-        return missing.stream().anyMatch(Missing::lost);
+        return missing.stream().anyMatch(loss -> loss.kind() != Loss.Kind.VOID);
     }
 
     /** Goes through the events once; returns the id of the last one. */
@@ -127,83 +116,89 @@ final class SliceCheck {
     }
 
     private void account(int stripe) {
-        StartLoss start = fold.stream.lossAtStart(stripe);
-        if (start != null && last.isAfter(start.newest())) {
-            // All events that the start found are in this slice or an earlier one.
-            arrived[stripe] = Math.max(arrived[stripe], start.lastOrdinal());
-        }
-        for (KnownLoss loss : fold.stream.losses()) {
-            if (loss.ordinals().last() < arrived[stripe]) {
-                missing.addAll(account(loss, accounted.get(stripe)));
+        List<Loss> known = fold.stream.snapshot(stripe).losses().all();
+        for (Loss loss : known) {
+            if (!fold.isRefolding()
+                    && last.isAfter(loss.through())
+                    && !accounted.get(stripe).contains(loss.ordinals().last())) {
+                // All events up to the loss's last ordinal are in this slice or an earlier one.
+                arrived[stripe] = Math.max(arrived[stripe], loss.ordinals().last());
             }
         }
         // Ordinals of refused appends are archived with the events that carry them, because a later start couldn't
         // find them.
         for (OrdinalRange range : carried.get(stripe).ranges()) {
-            account(stripe, accounted.get(stripe).missing(range), false);
+            account(stripe, accounted.get(stripe).missing(range), Loss.Kind.VOID);
         }
+        missing.addAll(unread(fold, known, arrived[stripe], accounted.get(stripe)));
         for (OrdinalRange hole : accounted.get(stripe).missingThrough(arrived[stripe])) {
-            account(stripe, refused.get(stripe).missing(hole), true);
-            account(stripe, accounted.get(stripe).missing(hole), false);
+            account(stripe, refused.get(stripe).missing(hole), Loss.Kind.HOLE);
+            account(stripe, accounted.get(stripe).missing(hole), Loss.Kind.VOID);
         }
     }
 
-    /** The records for a loss of an adopted stream and the void ordinals before it, as far as {@code accounted} lacks them. Adds them there. */
-    static List<Missing> account(KnownLoss loss, OrdinalSet accounted) {
-        Missing lost =
-                missing(0, loss.ordinals(), true, loss.gap().from(), loss.gap().to());
-        List<Missing> records = new ArrayList<>();
-        for (OrdinalRange range : accounted.missing(
-                new OrdinalRange(loss.ordinalBefore() + 1, loss.ordinals().last()))) {
-            long firstLost = Math.max(range.first(), loss.ordinals().first());
-            if (range.first() < firstLost) {
-                records.add(new Missing(
-                        0,
-                        new OrdinalRange(range.first(), Math.min(range.last(), firstLost - 1)),
-                        false,
-                        lost.after,
-                        lost.at,
-                        lost.through));
+    /**
+     * The records for an adopted stream's losses up to an ordinal, and for the void ordinals before them, as far as {@code accounted} lacks
+     * them. Adds them there.
+     */
+    static List<Loss> unread(StreamFold fold, List<Loss> known, long lastOrdinal, OrdinalSet accounted) {
+        List<Loss> records = new ArrayList<>();
+        for (Loss loss : known) {
+            if (loss.isUnread() && loss.ordinals().last() <= lastOrdinal) {
+                // Events stay in memory until they are archived, so other ordinals are void unless files were lost.
+                long proven = fold.archive.provenOrdinal(0);
+                long first = loss.ordinals().first();
+                for (OrdinalRange range : accounted.missing(new OrdinalRange(
+                        Math.min(proven + 1, first), loss.ordinals().last()))) {
+                    if (range.first() < first) {
+                        OrdinalRange before = new OrdinalRange(range.first(), Math.min(range.last(), first - 1));
+                        records.add(new Loss(0, loss.from(), loss.through(), before, Loss.Kind.VOID));
+                    }
+                    if (range.last() >= first) {
+                        OrdinalRange lost = new OrdinalRange(Math.max(range.first(), first), range.last());
+                        records.add(new Loss(0, loss.from(), loss.through(), lost, loss.kind()));
+                    }
+                    accounted.add(range);
+                }
             }
-            if (firstLost <= range.last()) {
-                records.add(new Missing(
-                        0, new OrdinalRange(firstLost, range.last()), true, lost.after, lost.at, lost.through));
-            }
-            accounted.add(range);
         }
         return records;
     }
 
-    private void account(int stripe, List<OrdinalRange> ranges, boolean lost) {
+    private void account(int stripe, List<OrdinalRange> ranges, Loss.Kind kind) {
         for (OrdinalRange range : ranges) {
-            missing.add(missing(stripe, range, lost));
+            missing.add(missing(stripe, range, kind));
             accounted.get(stripe).add(range);
         }
     }
 
-    private Missing missing(int stripe, OrdinalRange ordinals, boolean lost) {
-        // What was archived went with files of the archive, not at the start.
-        boolean wasArchived = ordinals.last() <= fold.archive.provenOrdinal(stripe);
-        StartLoss known = wasArchived ? null : fold.stream.lossAtStart(stripe);
-        StartLoss start = lost && known != null && ordinals.first() <= known.lastOrdinal() ? known : null;
-        Missing between = fold.stream.snapshot(stripe).hasWindow() ? null : between(stripe, ordinals, lost, start);
+    /** The record comes just before the end of the place where the events may have been. A reader that passes the end gets the gap. */
+    static Position recordedAfter(Loss loss) {
+        return Position.max(loss.from(), loss.through().previous());
+    }
+
+    private Loss missing(int stripe, OrdinalRange ordinals, Loss.Kind kind) {
+        StripeSnapshot memory = fold.stream.snapshot(stripe);
+        // Events that were archived went with files of the archive, not at the start.
+        Loss start = kind == Loss.Kind.VOID || ordinals.last() <= fold.archive.provenOrdinal(stripe)
+                ? null
+                : memory.losses().all().stream()
+                        .filter(loss -> !loss.isUnread()
+                                && ordinals.first() <= loss.ordinals().last())
+                        .findFirst()
+                        .orElse(null);
+        Loss between = memory.hasWindow() ? null : between(stripe, ordinals, kind, start);
         if (between != null) {
             return between;
         }
         // The record comes before the last event, so W proves the record, too.
         Position through = start == null ? last : Position.min(start.through(), last);
-        Position after = known == null ? fold.startWatermark : known.from();
-        return missing(stripe, ordinals, lost, Position.min(after, through.previous()), through);
-    }
-
-    /** The record comes just before the end of the place where the events may have been. A reader that passes the end is told. */
-    private static Missing missing(int stripe, OrdinalRange ordinals, boolean lost, Position after, Position through) {
-        Position at = Position.max(after, through.previous());
-        return new Missing(stripe, ordinals, lost, after, at, through);
+        Position after = start == null ? fold.startWatermark : start.from();
+        return new Loss(stripe, Position.min(after, through.previous()), through, ordinals, kind);
     }
 
     /** Places missing ordinals between their neighbours, where ids rise with ordinals. Null if the next event isn't in the slice. */
-    private @Nullable Missing between(int stripe, OrdinalRange ordinals, boolean lost, @Nullable StartLoss start) {
+    private @Nullable Loss between(int stripe, OrdinalRange ordinals, Loss.Kind kind, @Nullable Loss start) {
         Position below = fold.lastArchived.get(stripe);
         if (start != null && below.equals(fold.startWatermark)) {
             // Another stripe may have moved W past the loss.
@@ -217,18 +212,20 @@ final class SliceCheck {
                 Position id = slice.chunk().position(i);
                 if (slice.chunk().ordinal(i) > ordinals.last()) {
                     Position above = id.previous();
-                    if (start != null && start.through().isAfter(below) && ordinals.last() <= start.lastOrdinal()) {
+                    if (start != null
+                            && start.through().isAfter(below)
+                            && ordinals.last() <= start.ordinals().last()) {
                         above = Position.min(above, start.through());
                     }
                     StripeSnapshot memory = fold.stream.snapshot(stripe);
-                    if (lost
+                    if (kind != Loss.Kind.VOID
                             && start == null
                             && memory.floorOrdinal() == ordinals.last()
                             && memory.floor().isAfter(below)) {
                         // Readers of the live log have been told this end.
                         above = Position.min(above, memory.floor());
                     }
-                    return missing(stripe, ordinals, lost, below, above);
+                    return new Loss(stripe, below, above, ordinals, kind);
                 }
                 below = id;
             }

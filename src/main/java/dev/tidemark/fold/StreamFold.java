@@ -8,14 +8,12 @@ import dev.tidemark.event.id.OrdinalSet;
 import dev.tidemark.event.id.Position;
 import dev.tidemark.stream.FoldStatus;
 import dev.tidemark.stream.LiveStream;
-import dev.tidemark.stream.StartLoss;
+import dev.tidemark.stream.Loss;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
 import java.util.ArrayList;
 import java.util.Collections;
-import java.util.HashMap;
 import java.util.List;
-import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
@@ -38,8 +36,8 @@ final class StreamFold {
     Position archivedThrough = Position.ZERO;
     /** W before files of the archive were lost, while what they held is searched for; else {@link Position#ZERO}. */
     Position refoldThrough = Position.ZERO;
-    /** For each stripe, the end of the losses that this search has found. */
-    private final Map<Integer, Position> lacking = new HashMap<>();
+    /** The losses that this search has archived. */
+    final List<Loss> lacking = new ArrayList<>();
 
     /** True while a cycle is under way. */
     boolean running;
@@ -159,19 +157,12 @@ final class StreamFold {
     void searched(List<List<OrdinalRange>> lost) {
         for (int s = 0; s < lost.size(); s++) {
             accounted.get(s).addAll(lost.get(s));
-            if (!lost.get(s).isEmpty()) {
-                lacking.put(s, refoldThrough);
+            for (OrdinalRange range : lost.get(s)) {
+                lacking.add(new Loss(s, startWatermark, refoldThrough, range, Loss.Kind.HOLE));
             }
         }
         archivedOrdinal = countArchived();
         refoldThrough = Position.ZERO;
-    }
-
-    /** The loss that the last search has found in a stripe; null if there is none. */
-    @Nullable
-    StartLoss loss(int stripe) {
-        Position through = lacking.get(stripe);
-        return through == null ? null : new StartLoss(startWatermark, through, 0, through);
     }
 
     /** Takes the ordinals that the archive accounts for, by stripe. */
@@ -197,8 +188,8 @@ final class StreamFold {
     void folded(List<Slice> slices, SliceCheck check) {
         if (isRefolding()) {
             check.missing().stream()
-                    .filter(SliceCheck.Missing::lost)
-                    .forEach(lost -> lacking.merge(lost.stripe(), lost.through(), Position::max));
+                    .filter(loss -> loss.kind() == Loss.Kind.HOLE)
+                    .forEach(lacking::add);
         }
         accountedFor(check.accounted());
         archivedThrough = check.last();

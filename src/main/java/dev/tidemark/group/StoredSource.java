@@ -15,7 +15,6 @@ import dev.tidemark.read.View;
 import dev.tidemark.read.Waker;
 import dev.tidemark.runtime.EventLoop;
 import dev.tidemark.stream.LiveStream;
-import dev.tidemark.stream.StartLoss;
 import dev.tidemark.stream.StreamSnapshot;
 import io.vertx.core.Future;
 import org.jspecify.annotations.Nullable;
@@ -107,12 +106,13 @@ public final class StoredSource implements Source {
 
     @Override
     public Gap whole(Gap part) {
-        StartLoss loss = stream.membership() == null ? stream.lossAtStart() : null;
-        boolean isCut = loss != null
-                && part.reason() == Gap.Reason.LOST
-                && !part.from().isBefore(loss.from())
-                && part.to().isBefore(loss.through());
-        return loss != null && isCut ? new Gap(part.from(), loss.through(), Gap.Reason.LOST) : part;
+        return stream.snapshot().losses().ofAcknowledged().stream()
+                .filter(loss -> stream.membership() == null
+                        && loss.contains(part)
+                        && part.to().isBefore(loss.to()))
+                .map(loss -> new Gap(part.from(), loss.to(), Gap.Reason.LOST))
+                .findFirst()
+                .orElse(part);
     }
 
     @Override

@@ -6,6 +6,7 @@ import dev.tidemark.event.id.Position;
 import dev.tidemark.keeper.stripe.AdoptedStripe;
 import dev.tidemark.stream.KeyNote;
 import dev.tidemark.stream.LiveStream;
+import dev.tidemark.stream.Loss;
 import dev.tidemark.stream.TakeIn;
 import io.vertx.core.Future;
 import java.util.List;

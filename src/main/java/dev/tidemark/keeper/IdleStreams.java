@@ -210,8 +210,9 @@ public final class IdleStreams {
         }
         // A keeper that has just let the stream rest closes it before it looks at this opening.
         // A stream that is storing its loss has its keys and can't rest, and its opening waits for the change.
-        Future<Void> open =
-                young.has(id) && stream.isLossStored(0) ? directory.keepers.open(stream) : Future.succeededFuture();
+        Future<Void> open = young.has(id) && !stream.published(0).isStoringLoss
+                ? directory.keepers.open(stream)
+                : Future.succeededFuture();
         return open.compose(opened -> change.get()).andThen(ended -> {
             synchronized (this) {
                 idling.changes--;

@@ -19,7 +19,7 @@ import dev.tidemark.runtime.CallerContext;
 import dev.tidemark.runtime.Clock;
 import dev.tidemark.stream.Appends;
 import dev.tidemark.stream.LiveStream;
-import dev.tidemark.stream.StartLoss;
+import dev.tidemark.stream.Loss;
 import dev.tidemark.stream.StripeTails;
 import dev.tidemark.stream.TakeIn;
 import io.vertx.core.DeploymentOptions;
@@ -206,9 +206,9 @@ public final class KeeperGroup implements Keepers, Appends, SealedChunks, Stripe
     }
 
     @Override
-    public Future<Void> lost(LiveStream stream, int stripe, @Nullable StartLoss loss, Gap nothing, long lastOrdinal) {
+    public Future<Void> lost(LiveStream stream, int stripe, List<Loss> losses, Gap nothing, long lastOrdinal) {
         return call(owner(stream, stripe), keeper -> {
-            keeper.stripe((KeeperStream) stream, stripe).lost(loss, nothing, lastOrdinal);
+            keeper.stripe((KeeperStream) stream, stripe).memory.lost(losses, nothing, lastOrdinal);
             return Future.succeededFuture();
         });
     }

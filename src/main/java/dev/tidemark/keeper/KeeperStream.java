@@ -17,9 +17,10 @@ import dev.tidemark.event.settings.StreamSettings;
 import dev.tidemark.runtime.CallerContext;
 import dev.tidemark.stream.ArchiveCut;
 import dev.tidemark.stream.FoldStatus;
-import dev.tidemark.stream.KnownLoss;
 import dev.tidemark.stream.LiveStream;
-import dev.tidemark.stream.StartLoss;
+import dev.tidemark.stream.Loss;
+import dev.tidemark.stream.Losses;
+import dev.tidemark.stream.StreamSnapshot;
 import dev.tidemark.stream.StripeSnapshot;
 import io.vertx.core.Future;
 import java.util.List;
@@ -34,7 +35,6 @@ import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
-import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -44,20 +44,15 @@ public final class KeeperStream implements LiveStream {
     public static final class Stripe {
         volatile StripeSnapshot snapshot = StripeSnapshot.COLD;
         public volatile List<OrdinalRange> voided = List.of();
-        public volatile long passedOver;
         /** W as the keeper has last heard of it. */
         public volatile Position folded = Position.ZERO;
 
-        volatile @Nullable StartLoss lossAtStart;
+        /** True while the stream's record lacks the loss that the last opening has found. */
+        public volatile boolean isStoringLoss;
 
-        /** The loss that the record must have; null if the last opening has found none whose ends could move. */
-        public volatile @Nullable StoredLoss loss;
+        /** True if only the record and Redis show that loss. Older versions don't read the record. */
+        public volatile boolean isLossOnlyInRedis;
 
-        /** True if the data directory shows that loss also without the record, which older versions don't read. */
-        public volatile boolean isLossWitnessed;
-
-        /** The losses that an adopted stream has in memory, rising. */
-        public volatile List<KnownLoss> losses = List.of();
         /** True while appends are taken and the live log can be read. */
         public volatile boolean isReachable;
         /** The event loop of the keeper; null if the stripe was never used. */
@@ -98,9 +93,6 @@ public final class KeeperStream implements LiveStream {
     private final Consumer<KeeperStream> onChange;
     private final Consumer<KeeperStream> onStored;
     private final List<Stripe> stripes;
-    /** The losses of all stripes as one, because each reader asks for them with each page. */
-    private final AtomicReference<@Nullable StartLoss> startLoss = new AtomicReference<>();
-
     private final CopyOnWriteArrayList<Runnable> followers = new CopyOnWriteArrayList<>();
     private final CopyOnWriteArrayList<Runnable> watchers = new CopyOnWriteArrayList<>();
 
@@ -406,26 +398,6 @@ public final class KeeperStream implements LiveStream {
     }
 
     @Override
-    public long passedOver(int stripe) {
-        return stripes.get(stripe).passedOver;
-    }
-
-    @Override
-    public @Nullable StartLoss lossAtStart() {
-        return startLoss.get();
-    }
-
-    @Override
-    public @Nullable StartLoss lossAtStart(int stripe) {
-        return stripes.get(stripe).lossAtStart;
-    }
-
-    @Override
-    public List<KnownLoss> losses() {
-        return stripes.get(0).losses;
-    }
-
-    @Override
     public Position foldSoonThrough() {
         return foldSoonThrough;
     }
@@ -473,31 +445,19 @@ public final class KeeperStream implements LiveStream {
         return lossStore.apply(entry, loss);
     }
 
-    /** True unless the record lacks the {@link Stripe#loss}. */
-    public boolean isLossStored(int stripe) {
-        StoredLoss loss = stripes.get(stripe).loss;
-        return loss == null || record().losses().contains(loss);
-    }
-
-    /** True if the record has an earlier loss in its place. If an event followed now, the next opening would take the earlier end for the gap's. */
-    public boolean isLossOutdated(int stripe) {
-        return !isLossStored(stripe) && record().loss(stripe) != null;
-    }
-
     @Override
     public boolean hasUnstoredLoss() {
-        StartLoss all = lossAtStart();
-        return all != null
-                && hasLossAtEnd()
-                && !(IntStream.range(0, stripes()).allMatch(this::isLossStored)
-                        && record().losses().stream()
-                                .anyMatch(loss -> loss.through().equals(all.through())));
+        StreamSnapshot now = snapshot();
+        return now.endsWithLoss()
+                && (now.losses().all().stream().anyMatch(loss -> loss.state() == Loss.State.FOUND)
+                        || record().losses().stream()
+                                .noneMatch(loss ->
+                                        loss.through().equals(now.losses().through())));
     }
 
     @Override
     public boolean needsRedisForLoss() {
-        return hasUnstoredLoss()
-                || (hasLossAtEnd() && !allStripes(stripe -> stripe.loss == null || stripe.isLossWitnessed));
+        return hasUnstoredLoss() || (snapshot().endsWithLoss() && !allStripes(stripe -> !stripe.isLossOnlyInRedis));
     }
 
     // ---- times without use ----
@@ -564,8 +524,8 @@ public final class KeeperStream implements LiveStream {
 
     /** End of the loss that the opening has found, if no event follows that and the archive doesn't tell it; else {@link Position#ZERO}. */
     public Position lostAtEnd() {
-        StartLoss loss = lossAtStart();
-        return loss != null && hasLossAtEnd() && passedOver(0) > 0 ? loss.through() : Position.ZERO;
+        Losses losses = snapshot(0).losses();
+        return snapshot().endsWithLoss() && losses.freeOrdinal() > 0 ? losses.through() : Position.ZERO;
     }
 
     /** True for a young stream whose empty key was made within the last second. Its first opening has nothing to ask. */
@@ -616,7 +576,6 @@ public final class KeeperStream implements LiveStream {
     void closed() {
         createdHere = false;
         Stripe stripe = published(0);
-        stripe.passedOver = 0;
         stripe.liveLogAtOpening = null;
         stripe.voided = List.of();
         publish(0, StripeSnapshot.COLD);
@@ -637,11 +596,6 @@ public final class KeeperStream implements LiveStream {
         }
         changed();
         advanced();
-    }
-
-    public void lostAtStart(int stripe, StartLoss loss) {
-        stripes.get(stripe).lossAtStart = loss;
-        StartLoss unused = startLoss.accumulateAndGet(loss, (all, one) -> all == null ? one : all.and(one));
     }
 
     /** Tells the followers that there is more, or that the live log came or went. */

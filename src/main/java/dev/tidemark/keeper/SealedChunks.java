@@ -3,9 +3,9 @@ package dev.tidemark.keeper;
 import dev.tidemark.event.id.Gap;
 import dev.tidemark.event.id.Position;
 import dev.tidemark.stream.LiveStream;
-import dev.tidemark.stream.StartLoss;
+import dev.tidemark.stream.Loss;
 import io.vertx.core.Future;
-import org.jspecify.annotations.Nullable;
+import java.util.List;
 
 /** The calls of the fold to the keepers. Any thread; futures complete on the caller's context. */
 public interface SealedChunks {
@@ -22,9 +22,9 @@ public interface SealedChunks {
     /**
      * Tells the keeper that files of the archive went away with events that nobody else has. Completes when readers are told.
      *
-     * @param loss null if other stripes lost events, but this one didn't
+     * @param losses empty if other stripes lost events, but this one didn't
      * @param nothing a range in which nothing is left, in any stripe
      * @param lastOrdinal the stripe's highest ordinal in the archive
      */
-    Future<Void> lost(LiveStream stream, int stripe, @Nullable StartLoss loss, Gap nothing, long lastOrdinal);
+    Future<Void> lost(LiveStream stream, int stripe, List<Loss> losses, Gap nothing, long lastOrdinal);
 }

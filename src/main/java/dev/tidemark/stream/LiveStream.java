@@ -3,7 +3,6 @@ package dev.tidemark.stream;
 import dev.tidemark.event.Erasure;
 import dev.tidemark.event.Finish;
 import dev.tidemark.event.chunk.Slice;
-import dev.tidemark.event.id.Gap;
 import dev.tidemark.event.id.OrdinalRange;
 import dev.tidemark.event.id.Position;
 import dev.tidemark.event.id.Problem;
@@ -64,39 +63,6 @@ public interface LiveStream {
     /** Ordinals of refused appends in a stripe, which aren't losses. Only those that the archive doesn't account for yet. */
     default List<OrdinalRange> voided(int stripe) {
         return List.of();
-    }
-
-    /**
-     * The ordinal that stands for events that may be lost after the last event found at the start; 0 for none. No event has this ordinal.
-     * The next event that is folded announces the loss.
-     */
-    default long passedOver(int stripe) {
-        return 0;
-    }
-
-    /** The loss that the start found; null if there is none. Each reader that passes it is told. Known when the stream is open. */
-    default @Nullable StartLoss lossAtStart() {
-        return null;
-    }
-
-    /** The loss that the start found in one stripe; null if there is none. */
-    default @Nullable StartLoss lossAtStart(int stripe) {
-        return null;
-    }
-
-    /** The losses that an adopted stream has in memory, in the order of their ordinals. */
-    default List<KnownLoss> losses() {
-        return List.of();
-    }
-
-    /** The gaps for a reader that goes on from memory, between two positions of an adopted stream. Later the archive tells them. */
-    default List<Gap> lostInMemory(Position after, Position through) {
-        List<KnownLoss> losses = losses();
-        return losses.isEmpty()
-                ? List.of()
-                : losses.stream()
-                        .flatMap(loss -> loss.passed(after, through).stream())
-                        .toList();
     }
 
     /** The place of this stream in a spread stream; null if it is a whole one. */
@@ -160,22 +126,14 @@ public interface LiveStream {
         return null;
     }
 
-    /**
-     * True if no event follows the loss that the start found. Then the loss isn't archived yet.
-     */
-    default boolean hasLossAtEnd() {
-        StartLoss loss = lossAtStart();
-        return loss != null && snapshot().isOpen() && !snapshot().tail().isAfter(loss.through());
-    }
-
     /** True if the stream ends with a loss that its record lacks, so that the next start has to look for it again. */
     default boolean hasUnstoredLoss() {
-        return hasLossAtEnd();
+        return snapshot().endsWithLoss();
     }
 
     /** True if the stream ends with a loss that a start of some version would miss after a clean stop, if Redis is empty then. */
     default boolean needsRedisForLoss() {
-        return hasLossAtEnd();
+        return snapshot().endsWithLoss();
     }
 
     /**

@@ -2,6 +2,7 @@ package dev.tidemark.stream;
 
 import dev.tidemark.event.Event;
 import dev.tidemark.event.chunk.Slice;
+import dev.tidemark.event.id.Gap;
 import dev.tidemark.event.id.Position;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -23,6 +24,7 @@ public final class StreamSnapshot {
     private final Position tail;
     private final Position floor;
     private final Position end;
+    private final Losses losses;
     private final boolean open;
 
     /** @param stripes snapshots of all stripes, in their order; the list isn't copied and must not change */
@@ -31,20 +33,23 @@ public final class StreamSnapshot {
         Position least = Position.MAX;
         Position newest = Position.ZERO;
         Position highest = Position.ZERO;
-        Position lost = Position.ZERO;
+        Losses lost = Losses.NONE;
         boolean all = true;
         for (int i = 0; i < stripes.size(); i++) {
             StripeSnapshot stripe = stripes.get(i);
             least = Position.min(least, stripe.frontier());
             newest = Position.max(newest, stripe.tail());
             highest = Position.max(highest, stripe.floor());
-            lost = Position.max(lost, stripe.lostThrough());
+            lost = lost.all().isEmpty()
+                    ? stripe.losses()
+                    : lost.and(stripe.losses().all());
             all &= stripe.isOpen();
         }
         frontier = least;
         tail = newest;
         floor = highest;
-        end = Position.min(Position.max(newest, lost), least);
+        losses = lost;
+        end = Position.min(Position.max(newest, lost.through()), least);
         open = all;
     }
 
@@ -85,6 +90,21 @@ public final class StreamSnapshot {
         return end;
     }
 
+    /** The losses of all stripes. */
+    public Losses losses() {
+        return losses;
+    }
+
+    /** See {@link Losses#between}. */
+    public List<Gap> gaps(Position after, Position through) {
+        return losses.between(after, through);
+    }
+
+    /** True if no event follows a loss of acknowledged events. The archive gets such a loss only with the next event. */
+    public boolean endsWithLoss() {
+        return open && !losses.ofAcknowledged().isEmpty() && !tail.isAfter(losses.through());
+    }
+
     /** Like {@link #end}, for sealed events only. */
     public Position sealedThrough() {
         Position sealed = end();
@@ -97,6 +117,16 @@ public final class StreamSnapshot {
     /** Ordinals of the newest acknowledged events of all stripes, added up. */
     public long lastOrdinal() {
         return sum(StripeSnapshot::lastOrdinal);
+    }
+
+    /**
+     * Number of ordinals that were left free for a loss, and so count no event.
+     *
+     * @param onlyLast true for those that no event follows
+     */
+    public long freeOrdinals(boolean onlyLast) {
+        return sum(
+                stripe -> stripe.losses().freeOrdinal() >= (onlyLast ? Math.max(1, stripe.lastOrdinal()) : 1) ? 1 : 0);
     }
 
     /** True if all events above {@code position} are here. */

@@ -27,7 +27,7 @@ import org.jspecify.annotations.Nullable;
  * @param tail id of the newest acknowledged event, in memory or not; {@link Position#ZERO} if there never was one
  * @param frontier position up to which order is final; at or above {@code tail} in a stripe without acceptance window
  * @param lastOrdinal ordinal of the newest acknowledged event
- * @param lostThrough end of the newest loss in an adopted stream, which may lie above {@code tail}; else {@link Position#ZERO}
+ * @param losses those of an adopted stream may end above {@code tail}
  * @param isOpen true if the stripe has been opened; otherwise nothing else here means anything
  */
 public record StripeSnapshot(
@@ -39,11 +39,11 @@ public record StripeSnapshot(
         Position tail,
         Position frontier,
         long lastOrdinal,
-        Position lostThrough,
+        Losses losses,
         boolean isOpen) {
     /** The snapshot of a stripe that hasn't been opened: nothing is known. */
     public static final StripeSnapshot COLD = new StripeSnapshot(
-            ChunkView.EMPTY, null, 0, Position.ZERO, 0, Position.ZERO, Position.ZERO, 0, Position.ZERO, false);
+            ChunkView.EMPTY, null, 0, Position.ZERO, 0, Position.ZERO, Position.ZERO, 0, Losses.NONE, false);
 
     /** True if all events above {@code position} are here. */
     public boolean covers(Position position) {

@@ -1,6 +1,5 @@
 package dev.tidemark.stream;
 
-import dev.tidemark.event.id.OrdinalRange;
 import dev.tidemark.event.id.Position;
 import io.vertx.core.Future;
 import java.util.List;
@@ -22,7 +21,7 @@ public interface TakeIn {
      * Adds entries and losses behind the end of the stream. Readers see all of them at once, when this completes. Ordinals that neither an
      * entry nor a loss has are void: there never was an entry, or it was trimmed before the stream was adopted.
      *
-     * @param losses in the order of their ordinals
+     * @param losses of the kind {@link Loss.Kind#UNREAD}, in the order of their ordinals
      * @return payload bytes in memory that aren't archived yet
      */
     Future<Long> take(LiveStream stream, List<Entry> entries, List<Loss> losses);
@@ -56,14 +55,6 @@ public interface TakeIn {
      */
     @SuppressWarnings("ArrayRecordComponent") // nobody compares entries
     record Entry(Position id, long ordinal, byte[] payload) {}
-
-    /**
-     * Entries that went away before they were read.
-     *
-     * @param after position below them; may lie before entries that were taken in
-     * @param through position at or above them; no later entry lies at or below it
-     */
-    record Loss(OrdinalRange ordinals, Position after, Position through) {}
 
     /**
      * The end of a stream that was opened.

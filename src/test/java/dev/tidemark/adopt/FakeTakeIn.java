@@ -8,6 +8,7 @@ import dev.tidemark.event.settings.Setting;
 import dev.tidemark.keeper.FixedStream;
 import dev.tidemark.stream.KeyNote;
 import dev.tidemark.stream.LiveStream;
+import dev.tidemark.stream.Loss;
 import dev.tidemark.stream.TakeIn;
 import io.vertx.core.Future;
 import java.nio.charset.StandardCharsets;

@@ -593,7 +593,7 @@ class PipelineSimulation implements Simulation {
                 kill();
             }
             // Otherwise the next append nearly always comes before the next stop.
-            if (forgetful || !world.liveStream().hasLossAtEnd() || random.nextBoolean()) {
+            if (forgetful || !world.liveStream().snapshot().endsWithLoss() || random.nextBoolean()) {
                 return;
             }
         }
@@ -630,7 +630,7 @@ class PipelineSimulation implements Simulation {
             world.liveLog.arrive();
             world.liveLog.deliver();
         });
-        if (before.hasLossAtEnd()) {
+        if (before.snapshot().endsWithLoss()) {
             assertFalse(world.startedClean(), "a stream that ends with a loss is taken for one that stopped in order");
             // A Redis without the fence of this loss also lacks the new owner's claim. Claims are left to
             // TakeOverOrdersTest.

@@ -12,6 +12,7 @@ import dev.tidemark.event.id.Position;
 import dev.tidemark.read.Reads;
 import dev.tidemark.read.View;
 import dev.tidemark.stream.LiveStream;
+import dev.tidemark.stream.Loss;
 import dev.tidemark.stream.StreamSnapshot;
 import dev.tidemark.stream.TakeIn;
 import java.nio.charset.StandardCharsets;
@@ -139,12 +140,12 @@ final class SimulatedHistory {
         noted = true;
     }
 
-    void lost(List<TakeIn.Loss> losses) {
-        for (TakeIn.Loss loss : losses) {
+    void lost(List<Loss> losses) {
+        for (Loss loss : losses) {
             notes.accept("lost " + loss);
             lostThrough = loss.through();
-            if (loss.after().isBefore(ledger.newest())) {
-                ledger.lostAmongEvents(new Gap(loss.after(), loss.through(), Gap.Reason.LOST));
+            if (loss.from().isBefore(ledger.newest())) {
+                ledger.lostAmongEvents(new Gap(loss.from(), loss.through(), Gap.Reason.LOST));
                 lostAmongEvents = true;
             }
         }

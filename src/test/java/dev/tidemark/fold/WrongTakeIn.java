@@ -4,6 +4,7 @@ import dev.tidemark.event.id.OrdinalRange;
 import dev.tidemark.event.id.Position;
 import dev.tidemark.stream.KeyNote;
 import dev.tidemark.stream.LiveStream;
+import dev.tidemark.stream.Loss;
 import dev.tidemark.stream.TakeIn;
 import io.vertx.core.Future;
 import java.util.ArrayList;
@@ -72,7 +73,10 @@ final class WrongTakeIn implements TakeIn {
             joined.add(new Entry(entry.id(), ordinal++, entry.payload()));
         }
         Position last = entries.get(entries.size() - 1).id();
-        return real.take(stream, joined, List.of(new Loss(new OrdinalRange(ordinal, ordinal + lost - 1), last, last)));
+        return real.take(
+                stream,
+                joined,
+                List.of(new Loss(0, last, last, new OrdinalRange(ordinal, ordinal + lost - 1), Loss.Kind.UNREAD)));
     }
 
     @Override

@@ -21,7 +21,7 @@ import dev.tidemark.shard.recovery.Evidence;
 import dev.tidemark.shard.recovery.RecoveredState;
 import dev.tidemark.stream.KeyNote;
 import dev.tidemark.stream.LiveStream;
-import dev.tidemark.stream.StartLoss;
+import dev.tidemark.stream.Loss;
 import dev.tidemark.stream.TakeIn;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
@@ -288,8 +288,8 @@ public final class AdoptedWorld implements SealedChunks, TakeIn {
     }
 
     @Override
-    public Future<Void> lost(LiveStream stream, int stripe, @Nullable StartLoss loss, Gap nothing, long lastOrdinal) {
-        keeper.stripe((KeeperStream) stream, stripe).lost(loss, nothing, lastOrdinal);
+    public Future<Void> lost(LiveStream stream, int stripe, List<Loss> losses, Gap nothing, long lastOrdinal) {
+        keeper.stripe((KeeperStream) stream, stripe).memory.lost(losses, nothing, lastOrdinal);
         return Future.succeededFuture();
     }
 }

@@ -34,7 +34,7 @@ import dev.tidemark.shard.recovery.RecoveryMutant;
 import dev.tidemark.shard.storage.LastFold;
 import dev.tidemark.stream.Appends;
 import dev.tidemark.stream.LiveStream;
-import dev.tidemark.stream.StartLoss;
+import dev.tidemark.stream.Loss;
 import dev.tidemark.stream.StreamSnapshot;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
@@ -436,8 +436,8 @@ public final class KeeperWorld implements SealedChunks {
     }
 
     @Override
-    public Future<Void> lost(LiveStream live, int stripe, @Nullable StartLoss loss, Gap nothing, long lastOrdinal) {
-        keeper.stripe(stream, stripe).lost(loss, nothing, lastOrdinal);
+    public Future<Void> lost(LiveStream live, int stripe, List<Loss> losses, Gap nothing, long lastOrdinal) {
+        keeper.stripe(stream, stripe).memory.lost(losses, nothing, lastOrdinal);
         return Future.succeededFuture();
     }
 

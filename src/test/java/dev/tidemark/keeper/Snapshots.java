@@ -3,6 +3,7 @@ package dev.tidemark.keeper;
 import dev.tidemark.event.chunk.Chunk;
 import dev.tidemark.event.id.Position;
 import dev.tidemark.stream.ChunkView;
+import dev.tidemark.stream.Losses;
 import dev.tidemark.stream.SliceMerge;
 import dev.tidemark.stream.StripeSnapshot;
 import java.util.List;
@@ -23,12 +24,22 @@ public final class Snapshots {
      */
     public static StripeSnapshot of(
             List<Chunk> chunks, int sealed, Position floor, Position tail, Position frontier, long lastOrdinal) {
+        return of(chunks, sealed, floor, tail, frontier, lastOrdinal, Losses.NONE);
+    }
+
+    public static StripeSnapshot of(
+            List<Chunk> chunks,
+            int sealed,
+            Position floor,
+            Position tail,
+            Position frontier,
+            long lastOrdinal,
+            Losses losses) {
         Chunk[] array = chunks.toArray(new Chunk[0]);
         Chunk active = sealed < array.length ? array[sealed] : null;
         long count = chunks.stream().mapToLong(Chunk::count).sum();
         long floorOrdinal = chunks.isEmpty() ? lastOrdinal : chunks.get(0).ordinal(0) - 1;
         ChunkView view = new ChunkView(array, 0, sealed, active, SliceMerge.Order.ID);
-        return new StripeSnapshot(
-                view, null, count, floor, floorOrdinal, tail, frontier, lastOrdinal, Position.ZERO, true);
+        return new StripeSnapshot(view, null, count, floor, floorOrdinal, tail, frontier, lastOrdinal, losses, true);
     }
 }

@@ -35,7 +35,8 @@ import dev.tidemark.runtime.EventLoop;
 import dev.tidemark.runtime.Workers;
 import dev.tidemark.stream.FoldStatus;
 import dev.tidemark.stream.LiveStream;
-import dev.tidemark.stream.StartLoss;
+import dev.tidemark.stream.Loss;
+import dev.tidemark.stream.Losses;
 import dev.tidemark.stream.Streams;
 import dev.tidemark.stream.StripeSnapshot;
 import io.vertx.core.Future;
@@ -90,7 +91,7 @@ public final class World implements LiveStream, Workers, EventLoop, Clock, Strea
     private long lastOrdinal;
     private int refused;
     private Finish finish;
-    private StartLoss lossAtStart;
+    private Losses losses = Losses.NONE;
     private StripeSnapshot snapshot = snap();
     private Position watermark = Position.ZERO;
     private long ms = START_MS;
@@ -347,13 +348,8 @@ public final class World implements LiveStream, Workers, EventLoop, Clock, Strea
 
     /** The start has found that events may be lost between two positions. */
     public void loseAtStart(Position from, Position through) {
-        lossAtStart = new StartLoss(from, through, lastOrdinal, through);
+        losses = Losses.of(new Loss(0, from, through, new OrdinalRange(1, Math.max(1, lastOrdinal)), Loss.Kind.HOLE));
         frontierAt(through);
-    }
-
-    @Override
-    public StartLoss lossAtStart() {
-        return lossAtStart;
     }
 
     public void delete() {
@@ -376,8 +372,8 @@ public final class World implements LiveStream, Workers, EventLoop, Clock, Strea
             chunks.add(active.view());
         }
         Position tail = all.isEmpty() ? Position.ZERO : all.get(all.size() - 1).id();
-        tail = lossAtStart == null ? tail : Position.max(tail, lossAtStart.through());
-        return Snapshots.of(chunks, sealed.size(), floor, tail, frontier(tail), lastOrdinal);
+        tail = Position.max(tail, losses.through());
+        return Snapshots.of(chunks, sealed.size(), floor, tail, frontier(tail), lastOrdinal, losses);
     }
 
     private Position frontier(Position tail) {

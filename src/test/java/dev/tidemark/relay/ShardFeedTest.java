@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 
 import dev.tidemark.event.chunk.Slice;
 import dev.tidemark.event.id.Gap;
+import dev.tidemark.event.id.OrdinalRange;
 import dev.tidemark.event.id.Position;
 import dev.tidemark.read.ReadPage;
 import dev.tidemark.read.SubscribeRequest;
@@ -12,7 +13,8 @@ import dev.tidemark.read.View;
 import dev.tidemark.read.World;
 import dev.tidemark.remote.LocalReads;
 import dev.tidemark.remote.ShardReads;
-import dev.tidemark.stream.StartLoss;
+import dev.tidemark.stream.Loss;
+import dev.tidemark.stream.Losses;
 import io.vertx.core.Future;
 import java.util.List;
 import java.util.Random;
@@ -44,7 +46,7 @@ class ShardFeedTest {
         }
         Position from = new Position(World.START_MS + 1, 0);
         Position to = stream.all.get(29).id();
-        stream.loss = new StartLoss(from, to, 0, to);
+        stream.losses = Losses.of(new Loss(0, from, to, new OrdinalRange(1, 1), Loss.Kind.HOLE));
         stream.seal(5);
         Position frontier = stream.snapshot().frontier();
 

@@ -12,7 +12,7 @@ import dev.tidemark.keeper.Snapshots;
 import dev.tidemark.read.World;
 import dev.tidemark.stream.ArrivalLog;
 import dev.tidemark.stream.LiveStream;
-import dev.tidemark.stream.StartLoss;
+import dev.tidemark.stream.Losses;
 import dev.tidemark.stream.StripeSnapshot;
 import io.vertx.core.Future;
 import java.nio.charset.StandardCharsets;
@@ -26,7 +26,7 @@ final class StripedStream implements LiveStream {
     final List<Event> all = new ArrayList<>();
 
     @Nullable
-    StartLoss loss;
+    Losses losses = Losses.NONE;
 
     private final World world;
     private final boolean windowed;
@@ -100,7 +100,7 @@ final class StripedStream implements LiveStream {
                 of.tail,
                 frontier,
                 of.count,
-                Position.ZERO,
+                losses,
                 true);
     }
 
@@ -132,11 +132,6 @@ final class StripedStream implements LiveStream {
     @Override
     public boolean liveLogReachable() {
         return true;
-    }
-
-    @Override
-    public @Nullable StartLoss lossAtStart() {
-        return loss;
     }
 
     @Override

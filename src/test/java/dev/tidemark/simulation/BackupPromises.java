@@ -136,7 +136,9 @@ final class BackupPromises {
                         .find(name)
                 instanceof KeeperStream stream) {
             Position end =
-                    stream.settings().arrivesInOrder() && !stream.hasLossAtEnd() ? stream.newestKnown() : Position.ZERO;
+                    stream.settings().arrivesInOrder() && !stream.snapshot().endsWithLoss()
+                            ? stream.newestKnown()
+                            : Position.ZERO;
             all.put(new Part(stream.id(), member), new Seen(stream.record(), end));
         }
     }

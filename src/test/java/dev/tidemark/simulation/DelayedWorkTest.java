@@ -17,6 +17,7 @@ import dev.tidemark.keeper.MemberDirectory;
 import dev.tidemark.keeper.StreamDirectory;
 import dev.tidemark.livelog.FakeLiveLog;
 import dev.tidemark.livelog.LiveLogException;
+import dev.tidemark.stream.Losses;
 import dev.tidemark.tier.BackupCheck;
 import dev.tidemark.tier.MemoryStore;
 import io.vertx.core.Future;
@@ -74,7 +75,7 @@ class DelayedWorkTest {
             scene.site.handOver(() -> {});
             var member = scene.site.owner.shard().streams().find(SPREAD.name());
             scene.await(scene.site.owner.begin(member::open));
-            assertNull(member.lossAtStart());
+            assertEquals(Losses.NONE, member.snapshot().losses());
         });
     }
 

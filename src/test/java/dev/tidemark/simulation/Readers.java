@@ -128,7 +128,7 @@ record Readers(World world, Site site) {
                                                 .streams()
                                                 .find(stream.kind.stream)
                                         instanceof KeeperStream kept
-                                && kept.isLossStored(0));
+                                && !kept.published(0).isStoringLoss);
     }
 
     private Future<Void> pull(History stream, Reads.Scan scan, boolean descending, Pages got) {

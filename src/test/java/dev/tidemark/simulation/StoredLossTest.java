@@ -5,7 +5,6 @@ import static dev.tidemark.simulation.Plan.Kind.SERVER;
 import static dev.tidemark.simulation.ShardScene.play;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
-import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.tidemark.event.id.Gap;
@@ -14,6 +13,7 @@ import dev.tidemark.event.id.StripeId;
 import dev.tidemark.livelog.FakeLiveLog;
 import dev.tidemark.livelog.LiveLogException;
 import dev.tidemark.simulation.machine.World;
+import dev.tidemark.stream.Losses;
 import io.vertx.core.Future;
 import java.util.List;
 import java.util.Map;
@@ -53,7 +53,7 @@ class StoredLossTest {
             s.run(90_000);
             s.stopAndStart();
             s.assertWhole("s");
-            assertNull(s.kept("s").lossAtStart(0));
+            assertEquals(Losses.NONE, s.kept("s").snapshot().losses());
         });
     }
 
@@ -185,7 +185,7 @@ class StoredLossTest {
             List<Gap> first = scene.gaps(stream.kind);
             scene.killAndStart();
             assertEquals(first, scene.gaps(stream.kind));
-            assertEquals(3, scene.kept(stream).passedOver(0));
+            assertEquals(3, scene.kept(stream).snapshot(0).losses().freeOrdinal());
             scene.checkWhole(stream);
         });
     }

@@ -13,8 +13,8 @@ import dev.tidemark.livelog.SourceGroups;
 import dev.tidemark.read.PositionRange;
 import dev.tidemark.read.Reads;
 import dev.tidemark.runtime.Clock;
-import dev.tidemark.stream.KnownLoss;
 import dev.tidemark.stream.LiveStream;
+import dev.tidemark.stream.Loss;
 import io.vertx.core.Future;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
@@ -74,8 +74,9 @@ final class AdoptionReport {
             shown.put("trimmed_before", trimmedBefore);
         }
         // One of unknown number counts as one.
-        long inMemory = stream.losses().stream()
-                .map(KnownLoss::ordinals)
+        long inMemory = stream.snapshot(0).losses().all().stream()
+                .filter(Loss::isUnread)
+                .map(Loss::ordinals)
                 .filter(ordinals -> ordinals.last() > count.lastOrdinal())
                 .mapToLong(OrdinalRange::lostEvents)
                 .sum();

@@ -49,6 +49,11 @@ public record Gap(Position from, Position to, Reason reason, long events, int me
         return Optional.of(start.equals(from) && end.equals(to) ? this : new Gap(start, end, reason, 0, member));
     }
 
+    /** True if another gap has the same reason, and lies between the ends of this one. */
+    public boolean contains(Gap other) {
+        return other.reason == reason && !other.from.isBefore(from) && !other.to.isAfter(to);
+    }
+
     /** This gap joined with another one, whose events are others. */
     public Gap and(Gap other) {
         return new Gap(

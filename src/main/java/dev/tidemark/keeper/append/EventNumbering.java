@@ -1,6 +1,5 @@
 package dev.tidemark.keeper.append;
 
-import dev.tidemark.catalog.StoredLoss;
 import dev.tidemark.event.Event;
 import dev.tidemark.event.EventExtras;
 import dev.tidemark.event.ExpectedEnd;
@@ -24,7 +23,6 @@ import dev.tidemark.keeper.stripe.StripeOpening;
 import dev.tidemark.keeper.stripe.VoidedOrdinals;
 import dev.tidemark.livelog.NewEntries;
 import dev.tidemark.livelog.StripeAppender;
-import dev.tidemark.stream.StartLoss;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
@@ -75,28 +73,10 @@ public final class EventNumbering {
             // A moment ago, the predecessor may have deleted a stream of this name whose ids were ahead.
             context.reached(reservation.startMs());
         }
-        nextOrdinal = opened.lastOrdinal + 1;
+        nextOrdinal = Math.max(opened.lastOrdinal, opened.losses.freeOrdinal()) + 1;
         sequence = opened.sequence;
         packed = opened.packed;
         packedStored = packed;
-        StoredLoss loss = opened.loss;
-        if (loss != null && loss.isPassedOver()) {
-            // The loss takes an ordinal that no event will have.
-            context.published.passedOver = loss.ordinal();
-            nextOrdinal = Math.max(nextOrdinal, loss.ordinal() + 1);
-        }
-        // The first fold that passes such a loss archives it, so that W never passes a loss that only the record has.
-        boolean isAllOfIt = loss != null && loss.through().equals(opened.missingThrough);
-        if (!opened.missingThrough.equals(Position.ZERO)) {
-            stream.lostAtStart(
-                    context.stripe.index(),
-                    new StartLoss(
-                            opened.missingAfter,
-                            opened.missingThrough,
-                            loss != null && isAllOfIt ? loss.ordinal() : nextOrdinal - 1,
-                            isAllOfIt ? opened.missingThrough : opened.lastPossible,
-                            opened.archived.watermark()));
-        }
     }
 
     /** True if the append's ids stay below the reservation, or if none are left; otherwise the reservation is being raised. */
@@ -105,7 +85,10 @@ public final class EventNumbering {
     }
 
     private boolean mayMint(long endMs) {
-        return reservation.covers(endMs) && !stream.isLossOutdated(context.stripe.index());
+        // While the record has an earlier loss in the place of the new one, the next opening would take its end for the
+        // gap's.
+        return reservation.covers(endMs)
+                && !(context.published.isStoringLoss && stream.record().loss(context.stripe.index()) != null);
     }
 
     /** Gives ids and ordinals to all events of an append. False if the append was refused, or if its ids aren't reserved yet. */
@@ -205,7 +188,8 @@ public final class EventNumbering {
 
     private @Nullable Problem endRefusal(ExpectedEnd expected) {
         return stream.settings().arrivesInOrder()
-                ? expected.refusal(stream.id(), stream.newest(), stream.hasLossAtEnd())
+                ? expected.refusal(
+                        stream.id(), stream.newest(), stream.snapshot().endsWithLoss())
                 : Problem.badRequest("stream '" + stream.name()
                         + "' has several stripes or an acceptance window, where no"
                         + " event is the last one; " + ExpectedEnd.IF_MATCH + " and " + ExpectedEnd.IF_NONE_MATCH
@@ -273,7 +257,7 @@ public final class EventNumbering {
      */
     public void resumed(long lastOrdinal, List<PendingAppend> notStored) {
         reservation.used(mint.last().ms());
-        nextOrdinal = Math.max(lastOrdinal, context.published.passedOver) + 1;
+        nextOrdinal = Math.max(lastOrdinal, memory.losses().freeOrdinal()) + 1;
         packed = packedStored;
         for (PendingAppend append : notStored) {
             voided.giveBack(append.minted.get(0).voided());

@@ -13,10 +13,8 @@ import dev.tidemark.keeper.ArchivedState.Archived;
 import dev.tidemark.keeper.Keeper;
 import dev.tidemark.keeper.KeeperStream;
 import dev.tidemark.keeper.append.PendingAppend;
-import dev.tidemark.stream.KnownLoss;
-import dev.tidemark.stream.StartLoss;
+import dev.tidemark.stream.Loss;
 import dev.tidemark.stream.TakeIn.Entry;
-import dev.tidemark.stream.TakeIn.Loss;
 import dev.tidemark.stream.TakeIn.Opened;
 import io.vertx.core.Future;
 import java.util.ArrayList;
@@ -27,22 +25,15 @@ import org.jspecify.annotations.Nullable;
  * The owner of an adopted stream. Takes in the entries that other programs have written to their Redis, and keeps them in memory until they
  * are archived. Nothing is written to Redis here, and nothing is read: there is no live log besides memory.
  *
- * <p>Entries that were lost before Tidemark could read them leave a hole in the ordinals. Readers that go on from memory are told of the
- * hole by {@link KeeperStream#lostInMemory}, and the fold archives it as lost, also if no entry follows. On the keeper's event loop.
+ * <p>Entries that were lost before Tidemark could read them leave a hole in the ordinals. Memory lists it as a {@link Loss}, and the fold
+ * archives it, also if no entry follows. On the keeper's event loop.
  */
 public final class AdoptedStripe extends StripeOwner {
-    /** Time after which no reader can still use the memory of before a release. */
-    private static final long READERS_NS = 60_000_000_000L;
-
     private final Keeper keeper;
     private @Nullable Future<Void> opening;
     private @Nullable Entry newest;
     private Position once = Position.ZERO;
     private boolean closed;
-    /** The losses in memory, and the monotonic time since when memory begins behind them; 0 while it doesn't. */
-    private List<Held> losses = List.of();
-
-    private record Held(KnownLoss loss, long releasedNs) {}
 
     public AdoptedStripe(KeeperStream stream, Keeper keeper) {
         super(stream, 0, keeper.loop);
@@ -85,9 +76,8 @@ public final class AdoptedStripe extends StripeOwner {
         Gap untold = archived.untold();
         if (untold != null) {
             long ordinal = archived.endOrdinal();
-            boolean among = untold.from().isBefore(archived.watermark());
-            show(List.of(new Held(new KnownLoss(untold, among, new OrdinalRange(ordinal, ordinal), ordinal - 1), 0)));
-            memory.storeLoss(untold.to(), ordinal);
+            Loss loss = new Loss(0, untold.from(), untold.to(), new OrdinalRange(ordinal, ordinal), Loss.Kind.UNREAD);
+            memory.storeLosses(List.of(placed(loss, archived.watermark()).with(Loss.State.ARCHIVED)));
         }
         context.published.isReachable = true;
         memory.publish();
@@ -96,7 +86,7 @@ public final class AdoptedStripe extends StripeOwner {
             // No key is read for the past of a stream, so nothing will bring the rest back.
             OrdinalRange unknown =
                     new OrdinalRange(archived.lastOrdinal() + 1, EntryCount.unknown(archived.lastOrdinal()));
-            long unused = take(List.of(), List.of(new Loss(unknown, end, once)));
+            long unused = take(List.of(), List.of(new Loss(0, end, once, unknown, Loss.Kind.UNREAD)));
         }
     }
 
@@ -121,7 +111,7 @@ public final class AdoptedStripe extends StripeOwner {
             throw closed ? stream.gone() : new Problem(Problem.Kind.UNAVAILABLE, "the stream isn't open");
         }
         List<Event> events = new ArrayList<>(entries.size());
-        List<Held> all = new ArrayList<>(losses);
+        List<Loss> losses = new ArrayList<>(lost.size());
         long bytes = 0;
         long ordinal = memory.lastOrdinal();
         Position id = stream.snapshot(0).tail();
@@ -130,8 +120,7 @@ public final class AdoptedStripe extends StripeOwner {
             long next = i < entries.size() ? entries.get(i).ordinal() : Long.MAX_VALUE;
             while (taken < lost.size() && lost.get(taken).ordinals().first() < next) {
                 Loss loss = lost.get(taken++);
-                Gap gap = Gap.lost(loss.after(), loss.through(), loss.ordinals());
-                all.add(new Held(new KnownLoss(gap, loss.after().isBefore(id), loss.ordinals(), ordinal), 0));
+                losses.add(placed(loss, id));
                 ordinal = loss.ordinals().last();
             }
             if (i < entries.size()) {
@@ -142,12 +131,9 @@ public final class AdoptedStripe extends StripeOwner {
                 id = entry.id();
             }
         }
-        if (!lost.isEmpty()) {
-            show(all);
-        }
         newest = entries.isEmpty() ? newest : entries.get(entries.size() - 1);
         memory.store(events);
-        lost.forEach(loss -> memory.storeLoss(loss.through(), loss.ordinals().last()));
+        memory.storeLosses(losses);
         context.appended(events.size(), bytes);
         memory.publish();
         keeper.watch(this);
@@ -181,27 +167,9 @@ public final class AdoptedStripe extends StripeOwner {
         }
     }
 
-    private void show(List<Held> present) {
-        losses = List.copyOf(present);
-        context.published.losses = losses.stream().map(Held::loss).toList();
-    }
-
-    /** Forgets the losses that lie below memory. The archive tells of them. */
-    private void forgetLosses() {
-        Position floor = stream.snapshot(0).floor();
-        long nowNs = loop.clock.monotonicNs();
-        List<Held> left = new ArrayList<>();
-        for (Held held : losses) {
-            boolean released = held.loss.gap().to().isBefore(floor);
-            if (!released || held.releasedNs == 0) {
-                left.add(released ? new Held(held.loss, nowNs) : held);
-            } else if (nowNs - held.releasedNs < READERS_NS) {
-                left.add(held);
-            }
-        }
-        if (!left.equals(losses)) {
-            show(left);
-        }
+    /** @param previous the event before the loss's ordinals */
+    private static Loss placed(Loss loss, Position previous) {
+        return loss.from().isBefore(previous) ? loss.with(Loss.Kind.UNREAD_AMONG_EVENTS) : loss;
     }
 
     @Override
@@ -225,7 +193,6 @@ public final class AdoptedStripe extends StripeOwner {
     public void retireIfUnused() {
         if (memory.isOpen()) {
             memory.retireIfUnused(!stream.hasFollowers());
-            forgetLosses();
         }
     }
 
@@ -248,13 +215,6 @@ public final class AdoptedStripe extends StripeOwner {
     public void folded(Position watermark, long archivedOrdinal) {
         if (memory.isOpen()) {
             memory.folded(watermark, archivedOrdinal);
-        }
-    }
-
-    @Override
-    public void lost(@Nullable StartLoss loss, Gap nothing, long ordinal) {
-        if (memory.isOpen()) {
-            memory.lost(loss, nothing, ordinal);
         }
     }
 

@@ -36,7 +36,7 @@ public final class ForeignEntryCheck {
     private long voidedSeen;
 
     /** True once a look has found the ordinal missing that stands for a loss. */
-    private boolean hasSeenPassedOver;
+    private boolean hasSeenFreeOrdinal;
 
     private boolean looking;
     private long searchAtNs;
@@ -94,9 +94,9 @@ public final class ForeignEntryCheck {
         }
         // Ordinals of refused appends that the last look may not have found missing.
         long leftOut = voided.count() + voided.archivedCount() - voidedSeen;
-        long passedOver = context.published.passedOver;
-        if (!hasSeenPassedOver && census.firstOrdinal() < passedOver && passedOver < census.lastOrdinal()) {
-            hasSeenPassedOver = true;
+        long free = memory.losses().freeOrdinal();
+        if (!hasSeenFreeOrdinal && census.firstOrdinal() < free && free < census.lastOrdinal()) {
+            hasSeenFreeOrdinal = true;
             leftOut++;
         }
         boolean fewer = census.surplus() < surplus - leftOut;
@@ -113,8 +113,8 @@ public final class ForeignEntryCheck {
     private boolean lacksAnEnd(LiveLogCensus census, long lastOrdinal) {
         OrdinalSet needless = OrdinalSet.through(memory.archivedOrdinal());
         needless.addAll(voided.all());
-        if (context.published.passedOver > 0) {
-            needless.add(context.published.passedOver);
+        if (memory.losses().freeOrdinal() > 0) {
+            needless.add(memory.losses().freeOrdinal());
         }
         long unfolded = needless.through() + 1;
         boolean oldestGone = census.length() > 0 && census.firstOrdinal() > unfolded;

@@ -1,8 +1,9 @@
 package dev.tidemark.keeper.stripe;
 
-import dev.tidemark.catalog.StoredLoss;
+import dev.tidemark.stream.Loss;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
+import java.util.List;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -18,6 +19,10 @@ final class LossRecord {
     private static final long WAIT_MS = 1_000;
 
     private final StripeContext context;
+    private final StripeMemory memory;
+
+    /** The loss that the record lacks; null if there is none. */
+    private @Nullable Loss due;
 
     /** Null unless an opening waits. */
     private @Nullable Promise<Void> awaited;
@@ -25,14 +30,21 @@ final class LossRecord {
     private boolean isWriting;
     private long triedNs;
 
-    LossRecord(StripeContext context) {
+    LossRecord(StripeContext context, StripeMemory memory) {
+        this.memory = memory;
         this.context = context;
     }
 
     /** Completes when the stripe may open. Never fails. */
     Future<Void> keep(StripeOpening opening) {
-        context.published.loss = opening.loss;
-        context.published.isLossWitnessed = opening.isWitnessed;
+        List<Loss> found = opening.losses.all();
+        due = found.stream()
+                .filter(loss -> loss.state() == Loss.State.FOUND)
+                .findFirst()
+                .orElse(null);
+        context.published.isStoringLoss = isDue();
+        context.published.isLossOnlyInRedis =
+                !opening.isWitnessed && found.stream().anyMatch(loss -> loss.state() != Loss.State.ARCHIVED);
         if (!isDue()) {
             return Future.succeededFuture();
         }
@@ -44,7 +56,7 @@ final class LossRecord {
 
     /** True while the record lacks the loss. */
     boolean isDue() {
-        return !context.stream.isLossStored(context.stripe.index());
+        return due != null;
     }
 
     void tick() {
@@ -55,15 +67,19 @@ final class LossRecord {
     }
 
     private void write() {
-        StoredLoss loss = context.published.loss;
+        Loss loss = due;
         if (isWriting || loss == null) {
             return;
         }
         isWriting = true;
         triedNs = context.clock.monotonicNs();
-        context.stream.store(loss).onComplete(written -> {
+        context.stream.store(LossRules.stored(loss)).onComplete(written -> {
             isWriting = false;
-            if (written.failed() && awaited != null) {
+            if (written.succeeded()) {
+                due = null;
+                context.published.isStoringLoss = false;
+                memory.recorded();
+            } else if (awaited != null) {
                 LOG.warn(
                         "stripe {}: its gap is stored later: {}",
                         context.stripe,

@@ -10,6 +10,8 @@ import dev.tidemark.event.id.Position;
 import dev.tidemark.keeper.ArchivedState.Archived;
 import dev.tidemark.keeper.stripe.StripeEvidence.Loaded;
 import dev.tidemark.livelog.LiveLogState;
+import dev.tidemark.stream.Loss;
+import dev.tidemark.stream.Losses;
 import java.util.List;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
@@ -137,15 +139,6 @@ final class LossRules {
 
     // ---- after the load ----
 
-    /**
-     * The missing events of a stripe, at its end or before it.
-     *
-     * @param through {@link Position#ZERO} if none are missing
-     * @param loss the same as the record must have them; null if there are none, or if events mark both ends
-     */
-    record Missing(
-            Position after, Position through, @Nullable StoredLoss loss) {}
-
     /** The range of the ordinals that are missing before an event, and the highest of them; 0 if there is none. */
     private record Holes(Position after, Position through, long last) {}
 
@@ -155,8 +148,12 @@ final class LossRules {
         return stored != null && stored.isPassedOver() && lostAtEnd(e).equals(Position.ZERO) ? stored : null;
     }
 
-    /** @param isFinished true if the stream has a finish, after which nothing can be lost */
-    static Missing missing(StripeEvidence e, Loaded loaded, boolean isFinished) {
+    /**
+     * One loss that spans all missing events. A recorded loss that an event follows keeps its own entry.
+     *
+     * @param isFinished true if the stream has a finish, after which nothing can be lost
+     */
+    static Losses losses(StripeEvidence e, Loaded loaded, boolean isFinished) {
         Position atEnd = when(!isFinished, lostAtEnd(e));
         StoredLoss stored = e.unarchived();
         StoredLoss followed = followed(e, loaded);
@@ -186,16 +183,40 @@ final class LossRules {
             after = Position.min(after, archived.from());
             through = Position.max(through, archived.to());
         }
-        int stripe = e.stripe().index();
         if (hasEnd) {
-            return new Missing(after, through, new StoredLoss(stripe, after, through, loaded.lastOrdinal() + 1, true));
+            return Losses.of(loss(e, after, through, loaded.lastOrdinal() + 1, Loss.Kind.END));
         }
-        if (followed != null && (!loaded.isWindowed() || holes.last < followed.ordinal())) {
-            return new Missing(after, through, followed);
+        Losses ends = followed == null || (loaded.isWindowed() && holes.last > followed.ordinal())
+                ? Losses.NONE
+                : Losses.of(loss(e, followed.from(), followed.through(), followed.ordinal(), Loss.Kind.END));
+        if (through.equals(Position.ZERO) || ends.ofAcknowledged().contains(new Gap(after, through, Gap.Reason.LOST))) {
+            return ends;
         }
-        boolean needsRecord = loaded.isWindowed() && holes.last > 0;
-        return new Missing(
-                after, through, needsRecord ? new StoredLoss(stripe, after, through, holes.last, false) : null);
+        long last = Math.max(holes.last, ends.freeOrdinal());
+        Loss all = loss(
+                e, after, through, last > 0 ? last : Math.max(1, e.archived().endOrdinal()), Loss.Kind.HOLE);
+        // Without a window, events mark both ends of a hole.
+        boolean needsRecord = loaded.isWindowed() && holes.last > ends.freeOrdinal();
+        return Losses.of(needsRecord ? all : all.with(last > 0 ? Loss.State.RECORDED : Loss.State.ARCHIVED))
+                .and(ends.all());
+    }
+
+    private static Loss loss(StripeEvidence e, Position from, Position through, long last, Loss.Kind kind) {
+        Loss loss = new Loss(
+                e.stripe().index(),
+                from,
+                through,
+                new OrdinalRange(1, last),
+                kind,
+                Loss.State.FOUND,
+                e.archived().watermark());
+        return stored(loss).equals(e.recorded()) ? loss.with(Loss.State.RECORDED) : loss;
+    }
+
+    /** A loss as the stream's record has it. */
+    static StoredLoss stored(Loss loss) {
+        return new StoredLoss(
+                loss.stripe(), loss.from(), loss.through(), loss.ordinals().last(), loss.kind() == Loss.Kind.END);
     }
 
     /**

@@ -1,6 +1,5 @@
 package dev.tidemark.keeper.stripe;
 
-import dev.tidemark.catalog.StoredLoss;
 import dev.tidemark.event.Event;
 import dev.tidemark.event.id.Position;
 import dev.tidemark.event.id.Problem;
@@ -83,7 +82,7 @@ public final class Reconnect {
         Position lastEntry = memory.lastEntry();
         // A fold doesn't end this, because the next owner of a cluster's shard has only what was uploaded.
         boolean stillLacking = memory.lastOrdinal() == lackingSince;
-        boolean lossPending = memory.hasPassedOverLast() || stillLacking;
+        boolean lossPending = endsWithFreeOrdinal() || stillLacking;
         List<Event> found = new ArrayList<>();
         return new LastIdRepair(
                         context,
@@ -114,10 +113,13 @@ public final class Reconnect {
 
     /** While no event follows a loss, all that Redis can lack lies below the end of that loss. */
     private Position fenceThatTells() {
-        StoredLoss loss = context.published.loss;
-        return loss != null && memory.hasPassedOverLast()
-                ? context.mint.fenceAfterLoss(0, loss.through())
+        return endsWithFreeOrdinal()
+                ? context.mint.fenceAfterLoss(0, memory.losses().all().get(0).through())
                 : context.mint.next(0);
+    }
+
+    private boolean endsWithFreeOrdinal() {
+        return memory.losses().freeOrdinal() > memory.lastOrdinal();
     }
 
     private boolean hasLess(LiveLogState there, Position lastEntry) {

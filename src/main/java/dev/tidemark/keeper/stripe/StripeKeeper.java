@@ -4,7 +4,6 @@ import com.google.errorprone.annotations.CanIgnoreReturnValue;
 import dev.tidemark.event.Event;
 import dev.tidemark.event.Finish;
 import dev.tidemark.event.chunk.Slice;
-import dev.tidemark.event.id.Gap;
 import dev.tidemark.event.id.Position;
 import dev.tidemark.event.id.Problem;
 import dev.tidemark.keeper.Keeper;
@@ -17,7 +16,6 @@ import dev.tidemark.keeper.append.Refusals;
 import dev.tidemark.livelog.LiveLogException;
 import dev.tidemark.livelog.NewEntries;
 import dev.tidemark.livelog.StripeAppender;
-import dev.tidemark.stream.StartLoss;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
 import java.util.ArrayList;
@@ -92,7 +90,7 @@ public final class StripeKeeper extends StripeOwner {
         this.lastBreakdown = lastBreakdown;
         this.keeper = keeper;
         this.numbering = new EventNumbering(context, memory);
-        this.lossRecord = new LossRecord(context);
+        this.lossRecord = new LossRecord(context, memory);
         this.reconnect = new Reconnect(context, memory);
         this.foreignEntries = new ForeignEntryCheck(context, memory, numbering.voided);
     }
@@ -334,7 +332,7 @@ public final class StripeKeeper extends StripeOwner {
     private void opened(StripeOpening found) {
         found.noteNewest();
         context.published.liveLogAtOpening = found.liveLog();
-        if (found.finish != null || found.loss != null) {
+        if (found.finish != null || !found.losses.all().isEmpty()) {
             stream.finished(found.finish);
         }
         numbering.open(found);
@@ -561,13 +559,6 @@ public final class StripeKeeper extends StripeOwner {
                 numbering.archived(archivedOrdinal);
                 memory.folded(watermark, archivedOrdinal);
             });
-        }
-    }
-
-    @Override
-    public void lost(@Nullable StartLoss loss, Gap nothing, long ordinal) {
-        if (memory.isOpen()) {
-            guard(NONE, () -> memory.lost(loss, nothing, ordinal));
         }
     }
 

@@ -2,6 +2,7 @@ package dev.tidemark.keeper.stripe;
 
 import com.google.errorprone.annotations.CanIgnoreReturnValue;
 import dev.tidemark.block.Block;
+import dev.tidemark.catalog.StoredLoss;
 import dev.tidemark.event.Event;
 import dev.tidemark.event.chunk.Chunk;
 import dev.tidemark.event.chunk.Slice;
@@ -17,8 +18,9 @@ import dev.tidemark.keeper.append.AppendQueue;
 import dev.tidemark.livelog.NewEntries;
 import dev.tidemark.stream.ArrivalLog;
 import dev.tidemark.stream.ChunkLog;
+import dev.tidemark.stream.Loss;
+import dev.tidemark.stream.Losses;
 import dev.tidemark.stream.SliceMerge;
-import dev.tidemark.stream.StartLoss;
 import dev.tidemark.stream.StripeSnapshot;
 import java.util.List;
 import java.util.Objects;
@@ -52,8 +54,8 @@ public final class StripeMemory {
 
     private Position watermark = Position.ZERO;
     private Position lastEvent = Position.ZERO;
-    /** End of the newest loss in an adopted stream. */
-    private Position lostThrough = Position.ZERO;
+    /** Only this class changes the list. */
+    private Losses losses = Losses.NONE;
 
     /** Highest acknowledged ordinal. */
     private long lastOrdinal;
@@ -84,6 +86,8 @@ public final class StripeMemory {
     void open(StripeOpening opened) {
         watermark = opened.archived.watermark();
         context.published.folded = watermark;
+        losses = opened.losses;
+        recorded();
         lastOrdinal = opened.lastOrdinal;
         archivedOrdinal = opened.archived.lastOrdinal();
         timeline = new ChunkLog(context.stripe, SliceMerge.Order.ID, opened.floor, opened.floorOrdinal);
@@ -91,8 +95,8 @@ public final class StripeMemory {
         frontier = new StripeFrontier(
                 context,
                 queue,
-                Position.max(movesWithTime ? frontierAtStart() : opened.tail, opened.missingThrough),
-                Position.max(opened.tail, opened.missingThrough));
+                Position.max(movesWithTime ? frontierAtStart() : opened.tail, losses.through()),
+                Position.max(opened.tail, losses.through()));
         if (opened.windowed) {
             AcceptanceWindow sorts = window(opened.tail);
             window = sorts;
@@ -203,9 +207,8 @@ public final class StripeMemory {
         return archivedOrdinal;
     }
 
-    /** True if the newest ordinal stands for a loss and no event is stored after that yet. */
-    boolean hasPassedOverLast() {
-        return context.published.passedOver > lastOrdinal;
+    public Losses losses() {
+        return losses;
     }
 
     /** Entry id of the last acknowledged event, or the position after which unfolded entries begin. */
@@ -267,11 +270,25 @@ public final class StripeMemory {
         store(List.of());
     }
 
-    /** Takes a loss of an adopted stream. Readers pass its end also if no event follows. */
-    void storeLoss(Position through, long ordinal) {
-        lostThrough = Position.max(lostThrough, through);
-        lastOrdinal = Math.max(lastOrdinal, ordinal);
-        frontier().pass(through);
+    /** Takes losses of an adopted stream. Readers pass their ends also if no event follows. */
+    void storeLosses(List<Loss> unread) {
+        losses = losses.and(unread);
+        for (Loss loss : unread) {
+            lastOrdinal = Math.max(lastOrdinal, loss.ordinals().last());
+            frontier().pass(loss.through());
+        }
+    }
+
+    /** Notes that the stream's record may have got a loss. */
+    void recorded() {
+        StoredLoss stored = stream.record().loss(index);
+        losses = losses.advanced(
+                Loss.State.RECORDED,
+                loss -> loss.state() == Loss.State.FOUND
+                        && LossRules.stored(loss).equals(stored));
+        if (isOpen()) {
+            publish();
+        }
     }
 
     private void store(Event event) {
@@ -306,6 +323,7 @@ public final class StripeMemory {
         }
         countMemory();
         ChunkLog chunks = timeline();
+        losses = losses.keptAbove(chunks.floor());
         stream.publish(
                 index,
                 new StripeSnapshot(
@@ -316,8 +334,8 @@ public final class StripeMemory {
                         chunks.floorOrdinal(),
                         frontier().tail(),
                         frontier().position(),
-                        Math.max(lastOrdinal, context.published.passedOver),
-                        lostThrough,
+                        Math.max(lastOrdinal, losses.freeOrdinal()),
+                        losses,
                         true));
     }
 
@@ -445,19 +463,19 @@ public final class StripeMemory {
         watermark = Position.max(watermark, newWatermark);
         context.published.folded = watermark;
         archivedOrdinal = Math.max(archivedOrdinal, newArchivedOrdinal);
+        losses = losses.advanced(Loss.State.ARCHIVED, loss -> loss.ordinals().last() <= newArchivedOrdinal);
         if (releaseFolded(depth.events())) {
             publish();
         }
     }
 
     /** See {@link SealedChunks#lost}. */
-    void lost(@Nullable StartLoss loss, Gap nothing, long ordinal) {
-        if (loss != null) {
-            StartLoss before = stream.lossAtStart(index);
-            stream.lostAtStart(index, before == null ? loss : before.and(loss));
+    public void lost(List<Loss> found, Gap nothing, long ordinal) {
+        if (isOpen()) {
+            losses = losses.and(found);
+            timeline().nothingIsLeft(nothing, ordinal);
+            publish();
         }
-        timeline().nothingIsLeft(nothing, ordinal);
-        publish();
     }
 
     /** Releases folded chunks, except for the newest {@code keepEvents} events. False if there were none. */

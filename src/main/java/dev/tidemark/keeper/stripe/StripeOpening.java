@@ -23,6 +23,7 @@ import dev.tidemark.livelog.LiveLogState;
 import dev.tidemark.livelog.StripeAppender;
 import dev.tidemark.livelog.StripeAppender.Witness;
 import dev.tidemark.stream.FoldStatus;
+import dev.tidemark.stream.Losses;
 import io.vertx.core.Future;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -85,15 +86,10 @@ public final class StripeOpening {
     public long packed;
     /** Position of the key before the opening. */
     Position keyPosition = Position.ZERO;
-    /** Last position of missing events, at the end or before it; {@link Position#ZERO} if none are missing. */
-    public Position missingThrough = Position.ZERO;
-    /** Position below all missing events. */
-    public Position missingAfter = Position.ZERO;
 
-    /** The missing events as the record must have them; null if there are none, or if events mark both ends. */
-    public @Nullable StoredLoss loss;
+    public Losses losses = Losses.NONE;
 
-    /** See {@link dev.tidemark.keeper.KeeperStream.Stripe#isLossWitnessed}. */
+    /** See {@link LossRules#isWitnessed}. */
     boolean isWitnessed;
 
     /** The stream's finish; null if it has none. Nothing can be lost after that. */
@@ -174,7 +170,8 @@ public final class StripeOpening {
     /** See {@link dev.tidemark.stream.LiveStream#liveLogAtOpening}. */
     FoldStatus.@Nullable LiveLog liveLog() {
         LiveLogState key = evidence == null ? null : evidence.key().state();
-        boolean isPlain = context.stream.stripes() == 1 && !windowed && missingThrough.equals(Position.ZERO);
+        boolean isPlain =
+                context.stream.stripes() == 1 && !windowed && losses.all().isEmpty();
         return isPlain && key != null && last != null && key.last().equals(last.entry())
                 ? new FoldStatus.LiveLog(key.first(), key.length(), key.bytes(), lastOrdinal)
                 : null;
@@ -391,19 +388,12 @@ public final class StripeOpening {
         if (evidence != null) {
             Position lastId = Position.max(mint.last(), EventId.lastBefore(reservation.mintFromMs()));
             Loaded loaded = new Loaded(newest, windowed, after, floorOrdinal, lastOrdinal, aroundRecorded, lastId);
-            LossRules.Missing missing = LossRules.missing(evidence, loaded, finish != null);
-            missingAfter = missing.after();
-            missingThrough = missing.through();
-            loss = missing.loss();
+            losses = LossRules.losses(evidence, loaded, finish != null);
             isWitnessed = LossRules.isWitnessed(evidence);
         }
-        if (!lacksEnd && !missingThrough.equals(Position.ZERO)) {
-            LOG.warn(
-                    "stripe {}: some of what was acknowledged between {} and {} is missing",
-                    context.stripe,
-                    missingAfter,
-                    missingThrough);
+        if (!lacksEnd && !losses.all().isEmpty()) {
+            LOG.warn("stripe {}: acknowledged events are missing: {}", context.stripe, losses.ofAcknowledged());
         }
-        lastPossible = Position.max(mint.last(), missingThrough);
+        lastPossible = Position.max(mint.last(), losses.through());
     }
 }

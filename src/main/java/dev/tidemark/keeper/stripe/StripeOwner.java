@@ -2,7 +2,6 @@ package dev.tidemark.keeper.stripe;
 
 import com.google.errorprone.annotations.CanIgnoreReturnValue;
 import dev.tidemark.event.chunk.Slice;
-import dev.tidemark.event.id.Gap;
 import dev.tidemark.event.id.Position;
 import dev.tidemark.event.id.Problem;
 import dev.tidemark.keeper.Keeper;
@@ -10,7 +9,6 @@ import dev.tidemark.keeper.KeeperLoop;
 import dev.tidemark.keeper.KeeperStream;
 import dev.tidemark.keeper.append.AppendQueue;
 import dev.tidemark.keeper.append.PendingAppend;
-import dev.tidemark.stream.StartLoss;
 import io.vertx.core.Future;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -96,9 +94,6 @@ public abstract class StripeOwner {
 
     /** @param archivedOrdinal the archive accounts for all ordinals up to this one */
     public abstract void folded(Position watermark, long archivedOrdinal);
-
-    /** See {@link dev.tidemark.keeper.SealedChunks#lost}. */
-    public abstract void lost(@Nullable StartLoss loss, Gap nothing, long ordinal);
 
     /** Closes the stripe for good. Completes when no earlier step can create the key again. */
     public abstract Future<Void> close();

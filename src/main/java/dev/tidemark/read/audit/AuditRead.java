@@ -12,7 +12,6 @@ import dev.tidemark.read.merge.StreamSource;
 import dev.tidemark.runtime.Clock;
 import dev.tidemark.runtime.EventLoop;
 import dev.tidemark.stream.LiveStream;
-import dev.tidemark.stream.StartLoss;
 import dev.tidemark.stream.StripeSnapshot;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
@@ -76,12 +75,7 @@ public final class AuditRead {
             if (!memory.isOpen()) {
                 return Future.failedFuture(notNow("isn't open"));
             }
-            long passedOver = stream.passedOver(i);
-            StripeTally tally = new StripeTally(i, memory.lastOrdinal(), passedOver, memory.hasWindow(), count);
-            StartLoss loss = stream.lossAtStart(i);
-            if (loss != null) {
-                tally.lostAtStart(loss);
-            }
+            StripeTally tally = new StripeTally(i, memory, count);
             List<OrdinalRange> refused = new ArrayList<>(stream.voided(i));
             List<Slice> held = memory.aboveAll(count.watermark());
             stripes.add(entries(i, count.watermark(), tally, refused, pagesMax).map(counted -> {

@@ -9,7 +9,7 @@ import dev.tidemark.event.id.OrdinalRange;
 import dev.tidemark.event.id.OrdinalSet;
 import dev.tidemark.event.id.Position;
 import dev.tidemark.read.StreamAudit;
-import dev.tidemark.stream.StartLoss;
+import dev.tidemark.stream.StripeSnapshot;
 import java.util.List;
 
 /**
@@ -18,8 +18,10 @@ import java.util.List;
  */
 final class StripeTally {
     private final long appended;
-    private final long passedOver;
+    private final long freeOrdinal;
+    /** True if events may be archived in another order than they arrived. Otherwise the archive accounts for all ordinals up to its highest. */
     private final boolean windowed;
+
     private final Position watermark;
     private final StripeCount archived;
     private final long archivedOrdinal;
@@ -30,21 +32,24 @@ final class StripeTally {
     private long live;
     private long lost;
     private long voided;
-    private long behindPassedOver;
+    private long afterFreeOrdinal;
     private long surplus;
-    private long lostAtStartThrough;
 
     /**
-     * @param appended the last acknowledged ordinal
-     * @param passedOver see {@link dev.tidemark.stream.LiveStream#passedOver}
-     * @param windowed true if events may be archived in another order than they arrived; otherwise the archive accounts for all ordinals up
-     *     to its highest one
-     * @param count the archive's count, not newer than {@code appended}
+     * The last ordinal of a known loss in a stripe with a window, where it may lie below archived ones; else 0. Readers get the gap at once,
+     * but the archive counts it only with a later event, which may never come.
      */
-    StripeTally(int stripe, long appended, long passedOver, boolean windowed, ArchiveCount count) {
-        this.appended = appended;
-        this.passedOver = passedOver;
-        this.windowed = windowed;
+    private final long lostThrough;
+
+    /** @param count the archive's count, not newer than {@code memory} */
+    StripeTally(int stripe, StripeSnapshot memory, ArchiveCount count) {
+        appended = memory.lastOrdinal();
+        freeOrdinal = memory.losses().freeOrdinal();
+        windowed = memory.hasWindow();
+        lostThrough = memory.losses().all().stream()
+                .filter(loss -> windowed && !count.watermark().isAfter(loss.through()))
+                .mapToLong(loss -> loss.ordinals().last())
+                .reduce(0, Math::max);
         watermark = count.watermark();
         archived = count.of(stripe);
         archivedOrdinal = count.lastOrdinal(stripe);
@@ -95,16 +100,6 @@ final class StripeTally {
         }
     }
 
-    /**
-     * Notes a loss that a start has found. With a window, its ordinals may lie below archived ones. Readers are told at once, but the archive
-     * counts them only with a later event, which may never come.
-     */
-    void lostAtStart(StartLoss loss) {
-        if (windowed && !watermark.isAfter(loss.newest())) {
-            lostAtStartThrough = loss.lastOrdinal();
-        }
-    }
-
     /** Takes the ordinals of a range that nothing accounts for yet, up to the last acknowledged one. */
     private List<OrdinalRange> take(long first, long last) {
         long from = windowed ? first : Math.max(first, archivedOrdinal + 1);
@@ -112,7 +107,7 @@ final class StripeTally {
         List<OrdinalRange> taken = from > to ? List.of() : unfolded.missing(new OrdinalRange(from, to));
         for (OrdinalRange one : taken) {
             unfolded.add(one);
-            behindPassedOver += Math.max(0, one.last() - Math.max(one.first() - 1, passedOver));
+            afterFreeOrdinal += Math.max(0, one.last() - Math.max(one.first() - 1, freeOrdinal));
         }
         return taken;
     }
@@ -124,8 +119,8 @@ final class StripeTally {
 
     private boolean take(long ordinal) {
         boolean isNew = unfolded.add(ordinal);
-        if (isNew && ordinal > passedOver) {
-            behindPassedOver++;
+        if (isNew && ordinal > freeOrdinal) {
+            afterFreeOrdinal++;
         }
         return isNew;
     }
@@ -136,8 +131,8 @@ final class StripeTally {
         long voidNow = windowed ? Math.max(0, Math.min(rest, voided)) : voided;
         rest -= voidNow;
         long pending = windowed
-                ? Math.max(isPending() && rest > 0 ? 1 : 0, lostAtStartAmong(rest))
-                : isPending() ? 1 + missing(archivedOrdinal + 1, passedOver - 1) : 0;
+                ? Math.max(isPending() && rest > 0 ? 1 : 0, lostAmong(rest))
+                : isPending() ? 1 + missing(archivedOrdinal + 1, freeOrdinal - 1) : 0;
         return new StreamAudit.Stripe(
                 appended,
                 archived.uncounted() + archived.events(),
@@ -148,12 +143,12 @@ final class StripeTally {
                 Math.abs(rest - pending) + surplus);
     }
 
-    /** How many of the ordinals that nothing accounts for belong to {@link #lostAtStart}. */
-    private long lostAtStartAmong(long rest) {
-        if (lostAtStartThrough == 0) {
+    /** How many of the ordinals that nothing accounts for belong to a known loss. */
+    private long lostAmong(long rest) {
+        if (lostThrough == 0) {
             return 0;
         }
-        return rest - missing(Math.max(lostAtStartThrough, archivedOrdinal) + 1, appended);
+        return rest - missing(Math.max(lostThrough, archivedOrdinal) + 1, appended);
     }
 
     /** How many ordinals of a range above W nothing accounts for. */
@@ -167,7 +162,7 @@ final class StripeTally {
 
     /** True if the ordinal that stands for a loss isn't announced yet, because no later event is archived. */
     private boolean isPending() {
-        boolean isWithin = passedOver > 0 && passedOver <= appended;
-        return isWithin && (archivedOrdinal < passedOver || (windowed && behindPassedOver == appended - passedOver));
+        boolean isWithin = freeOrdinal > 0 && freeOrdinal <= appended;
+        return isWithin && (archivedOrdinal < freeOrdinal || (windowed && afterFreeOrdinal == appended - freeOrdinal));
     }
 }

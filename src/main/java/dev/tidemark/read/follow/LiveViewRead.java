@@ -81,8 +81,7 @@ public final class LiveViewRead {
             }
             // Arrival floors would hide the events above the bound from a reader that goes on from the last cursor.
             place = bound.isBefore(of.tail()) ? null : next.place();
-            return new MergePage(
-                    next.events(), source.lossAtStart(after.through(), bound), MergePage.End.REACHED, true);
+            return new MergePage(next.events(), of.gaps(after.through(), bound), MergePage.End.REACHED, true);
         }
 
         @Override
@@ -144,9 +143,9 @@ public final class LiveViewRead {
             return Future.succeededFuture(new MergePage(List.of(page.view().slice()), gaps, MergePage.End.MORE, true));
         }
 
-        /** Moves down to {@code to}. Returns what the start found missing on the way. */
+        /** Moves down to {@code to}. Returns the gaps on the way. */
         private List<Gap> pass(Position to) {
-            List<Gap> gaps = source.lossAtStart(to, reached);
+            List<Gap> gaps = source.gaps(to, reached);
             reached = Position.min(reached, to);
             return gaps;
         }

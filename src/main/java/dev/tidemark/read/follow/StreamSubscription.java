@@ -300,10 +300,10 @@ public final class StreamSubscription implements Subscription {
         } else if (writable) {
             List<Slice> events = feed.eventsAfter(snapshot, merge.cursor());
             if (events.isEmpty()) {
-                delivery.give(events, merge.followTo(end), merge);
+                delivery.give(events, merge.followTo(snapshot, end), merge);
                 return;
             }
-            delivery.give(events, merge.follow(events), merge);
+            delivery.give(events, merge.follow(snapshot, events), merge);
             if (!isClosed() && end.isAfter(merge.cursor())) {
                 feed.request();
             }
@@ -336,7 +336,7 @@ public final class StreamSubscription implements Subscription {
             fallBehind(snapshot, writable);
         } else if (writable) {
             ArrivalPage next = feed.arrivedAfter(snapshot, now);
-            source.lossAtStart(now.through(), next.place().through()).forEach(delivery::give);
+            snapshot.gaps(now.through(), next.place().through()).forEach(delivery::give);
             if (isClosed()) {
                 return;
             }

@@ -110,7 +110,8 @@ public record SubscriptionStart(
             if (missing > 0 && page.end() == MergePage.End.MORE) {
                 return newest(source, read, reached, missing, pace);
             }
-            boolean whole = page.gaps().isEmpty() && source.stream().lossAtStart() == null;
+            boolean whole = page.gaps().isEmpty()
+                    && source.gaps(Position.ZERO, Position.MAX).isEmpty();
             return Future.succeededFuture(
                     missing == 0 || whole
                             ? at(ReaderPlace.at(source.generation().lastBelow(reached)), List.of())

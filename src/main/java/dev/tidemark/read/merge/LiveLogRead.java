@@ -241,10 +241,10 @@ final class LiveLogRead {
     /** Ordinals of refused appends, which aren't missing events. The keeper knows some, and later events carry others. */
     private OrdinalSet refused(int stripe, StripeSnapshot memory, LiveLogPage page) {
         OrdinalSet refused = OrdinalSet.of(source.stream().voided(stripe));
-        long passedOver = source.stream().passedOver(stripe);
-        if (passedOver > 0) {
-            // This ordinal stands for the loss that the start found. Readers are told of that separately.
-            refused.add(passedOver);
+        long free = memory.losses().freeOrdinal();
+        if (free > 0) {
+            // This ordinal stands for a loss that the snapshot lists.
+            refused.add(free);
         }
         for (Event event : page.events()) {
             refused.addAll(event.voided());

@@ -45,7 +45,7 @@ public final class LiveTail {
                 || memory.hasWindow()
                 || !stream.isYoung()
                 || !stream.liveLogReachable()
-                || stream.lossAtStart() != null
+                || !source.gaps(Position.ZERO, Position.MAX).isEmpty()
                 || source.mayLackSome()) {
             return Future.succeededFuture(List.of());
         }

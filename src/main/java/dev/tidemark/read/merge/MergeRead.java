@@ -22,7 +22,7 @@ import java.util.List;
  * <p>THE RULE: after each page of the live log, W is read again. If W has passed the start of the page, some of its events may have been
  * trimmed before they were read. So the page is thrown away, and that part is read from the archive.
  *
- * <p>Each place knows what it lacks. Memory has everything above its floor, except for a loss that the start found ({@code StartLoss}). The
+ * <p>Each place knows what it lacks. Memory has everything above its floor, except for the losses that its snapshot lists. The
  * archive has records of losses. In the live log, missing ordinals show a loss ({@link LiveLogRead}). A loss is told by the page that
  * passes it, and each page tells only the part that it passes. So nobody has to remember what a reader was told.
  *
@@ -123,14 +123,17 @@ public final class MergeRead implements PagedRead {
         if (snapshot.isOpen()) {
             Position end = Position.min(through, snapshot.end());
             // The range may end within a loss.
-            page.announce(followTo(end));
+            page.announce(followTo(snapshot, end));
         }
         return page.rising(MergePage.End.REACHED);
     }
 
-    /** Moves the cursor to {@code to}, because all events up to there are given. Returns what the start found missing on the way. */
+    /** Moves the cursor to {@code to}, because all events up to there are given. Returns the gaps on the way. */
     private List<Gap> pass(Position to) {
-        List<Gap> gaps = source.lossAtStart(given, to);
+        return pass(to, source.gaps(given, to));
+    }
+
+    private List<Gap> pass(Position to, List<Gap> gaps) {
         given = Position.max(given, to);
         position = Position.max(position, to);
         return gaps;
@@ -156,22 +159,20 @@ public final class MergeRead implements PagedRead {
         boolean all = Slice.count(events) < eventsMax && Slice.jsonBytes(events) < bytesMax;
         if (!events.isEmpty()) {
             source.gave(Place.MEMORY, Slice.count(events));
-            page.announce(follow(events));
+            page.announce(follow(snapshot, events));
             page.addAll(start.unseen(events));
         }
         position = all ? end : position;
     }
 
     /** Notes that the follower gets these events, which come next in memory. Returns the gaps before them. */
-    public List<Gap> follow(List<Slice> slices) {
-        return followTo(slices.get(slices.size() - 1).last());
+    public List<Gap> follow(StreamSnapshot snapshot, List<Slice> slices) {
+        return followTo(snapshot, slices.get(slices.size() - 1).last());
     }
 
     /** Moves the cursor through memory to {@code last}, because all events up to there are given. Returns the gaps on the way. */
-    public List<Gap> followTo(Position last) {
-        List<Gap> lost = source.stream().lostInMemory(given, last);
-        List<Gap> atStart = pass(last);
-        return lost.isEmpty() ? atStart : lost;
+    public List<Gap> followTo(StreamSnapshot snapshot, Position last) {
+        return pass(last, snapshot.gaps(given, last));
     }
 
     /** Skips everything between the reader's cursor and the tail of {@code snapshot}; returns the gap. */
@@ -237,7 +238,7 @@ public final class MergeRead implements PagedRead {
                     page.announce(live.gaps());
                     page.addAll(start.unseen(live.events()));
                     if (!live.events().isEmpty()) {
-                        page.announce(follow(live.events()));
+                        page.announce(follow(snapshot, live.events()));
                     }
                     for (Gap gap : live.gaps()) {
                         page.announce(pass(gap.to()));

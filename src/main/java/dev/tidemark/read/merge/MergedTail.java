@@ -210,6 +210,6 @@ public final class MergedTail {
             }
         }
         TailRead.Cut cut = new TailRead.Cut(Slice.through(found, end), provisional, choice.end, choice.floor);
-        return TailRead.answer(source, cut, n, bytesMax, complete);
+        return TailRead.answer(source, source.snapshot(), cut, n, bytesMax, complete);
     }
 }

@@ -4,7 +4,7 @@ import dev.tidemark.archive.ArchivePage;
 import dev.tidemark.event.id.Cursor;
 import dev.tidemark.event.id.Gap;
 import dev.tidemark.event.id.Position;
-import dev.tidemark.stream.KnownLoss;
+import dev.tidemark.stream.Loss;
 import io.vertx.core.Future;
 import java.util.List;
 import java.util.stream.Stream;
@@ -40,7 +40,8 @@ final class OverhangingLosses implements PagedRead {
     static PagedRead around(StreamSource source, PagedRead read, Position through, boolean descending) {
         boolean amongEvents =
                 source.generation().isAdopted() || !source.snapshot().arrivesInOrder();
-        boolean lostAny = source.mayLackSome() || !source.stream().losses().isEmpty();
+        boolean lostAny =
+                source.mayLackSome() || !source.snapshot().losses().all().isEmpty();
         return amongEvents && lostAny ? new OverhangingLosses(source, read, through, descending) : read;
     }
 
@@ -66,9 +67,9 @@ final class OverhangingLosses implements PagedRead {
     }
 
     private Future<List<Gap>> look() {
-        List<Gap> inMemory = source.stream().losses().stream()
-                .filter(KnownLoss::amongEvents)
-                .map(KnownLoss::gap)
+        List<Gap> inMemory = source.snapshot().losses().all().stream()
+                .filter(loss -> loss.kind() == Loss.Kind.UNREAD_AMONG_EVENTS)
+                .map(Loss::gap)
                 .filter(gap -> gap.to().isAfter(through))
                 .toList();
         Position watermark = source.watermark();

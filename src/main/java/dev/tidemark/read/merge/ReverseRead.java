@@ -227,7 +227,7 @@ public final class ReverseRead implements PagedRead {
                     source.gave(Place.ARCHIVE, archived.events().count());
                     page.skip(source.skippedBytes() - skippedBefore);
                     page.announce(archived.gaps());
-                    page.announce(source.lossAtStart(Position.max(next.previous(), from), before.previous()));
+                    page.announce(source.gaps(Position.max(next.previous(), from), before.previous()));
                     page.add(archived.events().slice());
                     before = next;
                     return fill(page);

@@ -75,7 +75,7 @@ public final class SeamRead {
             // These are events that the archive doesn't have yet. The user's Redis is no concern of the seam.
             first = first(snapshot, watermark);
         }
-        long liveEvents = isAdopted ? unfolded(snapshot, watermark) : liveEvents(source, snapshot, live);
+        long liveEvents = isAdopted ? unfolded(snapshot, watermark) : liveEvents(snapshot, live);
         long archivedEvents = source.archivedEvents();
         return new Seam(
                 earliest(source, first),
@@ -103,7 +103,7 @@ public final class SeamRead {
     private static long appended(StreamSource source, StreamSnapshot snapshot) {
         return !snapshot.isOpen() && source.stream().stripes() == 1
                 ? source.archive().lastOrdinal(0)
-                : snapshot.lastOrdinal() - passedOver(source, snapshot, false);
+                : snapshot.lastOrdinal() - snapshot.freeOrdinals(false);
     }
 
     private static List<Gap> losses(StreamSource source) {
@@ -114,7 +114,7 @@ public final class SeamRead {
                 losses.add(gap);
             }
         }
-        losses.addAll(source.lossAtStart(Position.ZERO, Position.MAX));
+        losses.addAll(source.gaps(Position.ZERO, Position.MAX));
         return losses;
     }
 
@@ -122,27 +122,12 @@ public final class SeamRead {
         return Slice.count(snapshot.after(watermark, Integer.MAX_VALUE, Long.MAX_VALUE));
     }
 
-    /**
-     * Number of ordinals that stand for a possible loss at the start, and so for no event.
-     *
-     * @param onlyLast true for those that no event follows
-     */
-    private static long passedOver(StreamSource source, StreamSnapshot snapshot, boolean onlyLast) {
-        long count = 0;
-        for (int i = 0; i < snapshot.stripes().size(); i++) {
-            long ordinal = source.stream().passedOver(i);
-            long last = snapshot.stripes().get(i).lastOrdinal();
-            count += ordinal > 0 && (onlyLast ? ordinal == last : ordinal <= last) ? 1 : 0;
-        }
-        return count;
-    }
-
-    private static long liveEvents(StreamSource source, StreamSnapshot snapshot, FoldStatus.@Nullable LiveLog live) {
+    private static long liveEvents(StreamSnapshot snapshot, FoldStatus.@Nullable LiveLog live) {
         if (live == null) {
             return snapshot.count();
         }
         long ordinals = live.events() + Math.max(0, snapshot.lastOrdinal() - live.lastOrdinal());
-        return Math.max(0, ordinals - passedOver(source, snapshot, true));
+        return Math.max(0, ordinals - snapshot.freeOrdinals(true));
     }
 
     /** The last estimate of Redis, plus the payloads since. */

@@ -29,7 +29,8 @@ import dev.tidemark.runtime.Lease;
 import dev.tidemark.runtime.ReadLane;
 import dev.tidemark.runtime.Workers;
 import dev.tidemark.stream.LiveStream;
-import dev.tidemark.stream.StartLoss;
+import dev.tidemark.stream.Loss;
+import dev.tidemark.stream.Losses;
 import dev.tidemark.stream.StreamSnapshot;
 import dev.tidemark.stream.StripeSnapshot;
 import dev.tidemark.stream.StripeTails;
@@ -224,28 +225,28 @@ public class StreamSource {
                 || archive.count().stripes().values().stream().anyMatch(stripe -> stripe.lost() > 0);
     }
 
-    /** The part between two positions of the loss that the start found. */
-    public List<Gap> lossAtStart(Position after, Position through) {
-        StartLoss loss = stream.lossAtStart();
-        return loss == null
-                ? List.of()
-                : new Gap(loss.from(), loss.through(), Gap.Reason.LOST)
-                        .within(after, through).stream().toList();
+    /** The parts between two positions of the known losses of acknowledged events. */
+    public List<Gap> gaps(Position after, Position through) {
+        return snapshot().losses().ofAcknowledged().stream()
+                .flatMap(gap -> gap.within(after, through).stream())
+                .toList();
     }
 
     /**
-     * Leaves out what {@link #lossAtStart} tells, because archive and live log may know of the same loss with other bounds. An older loss stays
+     * Leaves out what {@link #gaps} tells, because archive and live log may know of the same loss with other bounds. An older loss stays
      * whole: the reader may have passed its beginning before this start.
      */
     List<Gap> besidesStart(List<Gap> gaps) {
-        StartLoss loss = stream.lossAtStart();
-        if (loss == null) {
+        Losses losses = snapshot().losses();
+        if (losses.ofAcknowledged().isEmpty()) {
             return gaps;
         }
+        Gap loss = losses.ofAcknowledged().get(0);
+        Position archived = losses.all().stream().map(Loss::watermark).reduce(Position.MAX, Position::min);
         return gaps.stream()
-                .flatMap(gap -> gap.reason() != Gap.Reason.LOST || !gap.to().isAfter(loss.archived())
+                .flatMap(gap -> gap.reason() != Gap.Reason.LOST || !gap.to().isAfter(archived)
                         ? Stream.of(gap)
-                        : Stream.of(gap.within(Position.ZERO, loss.from()), gap.within(loss.through(), Position.MAX))
+                        : Stream.of(gap.within(Position.ZERO, loss.from()), gap.within(loss.to(), Position.MAX))
                                 .flatMap(Optional::stream))
                 .toList();
     }

@@ -10,14 +10,12 @@ import dev.tidemark.event.id.Problem;
 import dev.tidemark.read.ReadFigures.Place;
 import dev.tidemark.read.TailAnswer;
 import dev.tidemark.read.View;
-import dev.tidemark.stream.StartLoss;
 import dev.tidemark.stream.StreamSnapshot;
 import io.vertx.core.Future;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
 import java.util.stream.Stream;
-import org.jspecify.annotations.Nullable;
 
 /**
  * Reads the newest N events of a stream, as one snapshot shows them. Events in memory are returned at once. The rest is read downwards from
@@ -45,7 +43,7 @@ public final class TailRead {
         }
         StreamSnapshot snapshot = source.snapshot();
         if (snapshot.isOpen()) {
-            return answer(source, cut(source, snapshot, n, view), n, bytesMax, true);
+            return answer(source, snapshot, cut(source, snapshot, n, view), n, bytesMax, true);
         }
         return source.open()
                 .compose(opened -> opened ? read(source, n, view, bytesMax) : archived(source, n, bytesMax));
@@ -77,7 +75,8 @@ public final class TailRead {
     }
 
     /** @param complete true if the cut is complete */
-    static Future<TailAnswer> answer(StreamSource source, Cut cut, int n, long bytesMax, boolean complete) {
+    static Future<TailAnswer> answer(
+            StreamSource source, StreamSnapshot snapshot, Cut cut, int n, long bytesMax, boolean complete) {
         List<Slice> events = cut.settled;
         if (!cut.provisional.isEmpty()) {
             long copiedBytes = Slice.jsonBytes(cut.provisional);
@@ -89,29 +88,23 @@ public final class TailRead {
         int held = Slice.count(events);
         source.gave(Place.MEMORY, held);
         int missing = n - held;
-        StartLoss lost = source.stream().lossAtStart();
-        StartLoss loss = lost == null || lost.through().isBefore(source.horizon()) ? null : lost;
         // Events between the frontier and a higher floor are in neither part of the cut.
         boolean joins = missing == 0
                 || !cut.floor.isAfter(cut.end.through())
                 || cut.end.floors().isEmpty();
-        boolean whole = complete
-                && joins
-                && (n == 0
-                        || source.stream()
-                                .lostInMemory(
-                                        missing > 0
-                                                ? Position.ZERO
-                                                : events.get(0).first(),
-                                        Position.MAX)
-                                .isEmpty());
+        boolean whole = complete && joins;
         if (missing == 0 || holdsAll(source, cut)) {
-            return Future.succeededFuture(fitted(source, events, whole && isAbove(loss, events, n), cursor, bytesMax));
+            return Future.succeededFuture(
+                    fitted(source, events, whole && hasNoGap(source, snapshot, events, n), cursor, bytesMax));
         }
         Position before = Position.min(cut.floor, cut.end.through()).next();
         return below(source, before, events, missing, bytesMax - Slice.jsonBytes(events), whole)
-                .map(deep ->
-                        fitted(source, deep.events, deep.complete && isAbove(loss, deep.events, n), cursor, bytesMax));
+                .map(deep -> fitted(
+                        source,
+                        deep.events,
+                        deep.complete && hasNoGap(source, snapshot, deep.events, n),
+                        cursor,
+                        bytesMax));
     }
 
     private static Future<Deep> below(
@@ -140,18 +133,15 @@ public final class TailRead {
                         && !source.mayLackSome());
     }
 
-    /** True if at least {@code n} events lie above a loss, or if there is none. */
-    private static boolean isAbove(@Nullable StartLoss loss, List<Slice> events, int n) {
-        if (loss == null) {
-            return true;
-        }
-        int above = 0;
-        for (Slice slice : events) {
-            for (int i = slice.from(); i < slice.to(); i++) {
-                above += slice.chunk().position(i).isAfter(loss.through()) ? 1 : 0;
-            }
-        }
-        return above >= n;
+    /** True if no known loss lies among the newest {@code n} events, or before them if there are fewer. */
+    private static boolean hasNoGap(StreamSource source, StreamSnapshot snapshot, List<Slice> events, int n) {
+        return n == 0
+                || snapshot.gaps(
+                                Slice.count(events) < n
+                                        ? source.horizon()
+                                        : events.get(0).first(),
+                                Position.MAX)
+                        .isEmpty();
     }
 
     /** The newest events, including those found below memory. */

@@ -1,5 +1,10 @@
 package dev.tidemark.keeper.stripe;
 
+import static dev.tidemark.stream.Loss.Kind.END;
+import static dev.tidemark.stream.Loss.Kind.HOLE;
+import static dev.tidemark.stream.Loss.State.ARCHIVED;
+import static dev.tidemark.stream.Loss.State.FOUND;
+import static dev.tidemark.stream.Loss.State.RECORDED;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -14,6 +19,8 @@ import dev.tidemark.event.id.Position;
 import dev.tidemark.keeper.ArchivedState.Archived;
 import dev.tidemark.keeper.stripe.LossRules.EndRule;
 import dev.tidemark.livelog.LiveLogState;
+import dev.tidemark.stream.Loss;
+import dev.tidemark.stream.Losses;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Consumer;
@@ -85,7 +92,7 @@ class LossRulesTest {
             return isWindowed ? at(5) : watermark;
         }
 
-        LossRules.Missing missing() {
+        Losses losses() {
             List<Event> around = new ArrayList<>();
             if (LossRules.mayBeFollowed(evidence()) != null) {
                 events.stream()
@@ -98,7 +105,7 @@ class LossRulesTest {
                         .forEach(around::add);
             }
             long lastOrdinal = Math.max(provenOrdinal, last() == null ? 0 : last().ordinal());
-            return LossRules.missing(
+            return LossRules.losses(
                     evidence(),
                     new StripeEvidence.Loaded(
                             events, isWindowed, after(), archivedOrdinal, lastOrdinal, around, at(900)),
@@ -253,103 +260,104 @@ class LossRulesTest {
 
     // ---- after the load ----
 
-    private static LossRules.Missing atEnd(Position after, Position through, long ordinal) {
-        return new LossRules.Missing(after, through, new StoredLoss(0, after, through, ordinal, true));
+    private static Losses loss(Loss.Kind kind, Loss.State state, Position from, Position through, long ordinal) {
+        return Losses.of(new Loss(0, from, through, new OrdinalRange(1, ordinal), kind, state, at(20)));
     }
 
-    private static LossRules.Missing inWindow(Position after, Position through, long ordinal) {
-        return new LossRules.Missing(after, through, new StoredLoss(0, after, through, ordinal, false));
-    }
-
-    private static LossRules.Missing unrecorded(Position after, Position through) {
-        return new LossRules.Missing(after, through, null);
-    }
-
-    static Stream<Row<LossRules.Missing>> rulesAfterTheLoad() {
+    static Stream<Row<Losses>> rulesAfterTheLoad() {
         StoredLoss recorded = new StoredLoss(0, at(30), at(70), 4, true);
         return Stream.of(
-                new Row<>("nothing is lost", unrecorded(at(30), ZERO), f -> {}),
+                new Row<>("nothing is lost", Losses.NONE, f -> {}),
                 new Row<>(
-                        "a loss at the end takes the next ordinal", atEnd(at(30), at(40), 4), f -> f.acknowledged = 4),
-                new Row<>("nothing is lost after a finish", unrecorded(at(30), ZERO), f -> {
+                        "a loss at the end takes the next ordinal",
+                        loss(END, FOUND, at(30), at(40), 4),
+                        f -> f.acknowledged = 4),
+                new Row<>("nothing is lost after a finish", Losses.NONE, f -> {
                     f.suspected = at(800);
                     f.isFinished = true;
                 }),
                 new Row<>(
                         "a hole lies between its neighbours",
-                        unrecorded(at(30), at(50).previous()),
+                        loss(HOLE, RECORDED, at(30), at(50).previous(), 4),
                         f -> f.keyHas(at(50), event(3, 30), event(5, 50))),
                 new Row<>(
                         "two holes make one gap",
-                        unrecorded(at(20), at(60).previous()),
+                        loss(HOLE, RECORDED, at(20), at(60).previous(), 5),
                         f -> f.keyHas(at(60), event(4, 40), event(6, 60))),
                 new Row<>(
                         "a refused append is no hole",
-                        unrecorded(at(50), ZERO),
+                        Losses.NONE,
                         f -> f.keyHas(at(50), event(3, 30), event(5, 50, new OrdinalRange(4, 4)))),
                 new Row<>(
                         "a hole in a window ends below the last arrival",
-                        inWindow(at(5), EventId.lastBelow(at(50)), 4),
+                        loss(HOLE, FOUND, at(5), EventId.lastBelow(at(50)), 4),
                         f -> {
                             f.isWindowed = true;
                             f.keyHas(at(50), event(3, 30), event(5, 50));
                         }),
-                new Row<>("a hole among archived ordinals ends at the last id", inWindow(at(5), at(900), 1), f -> {
-                    f.isWindowed = true;
-                    f.open = List.of(new OrdinalRange(1, 1));
-                }),
-                new Row<>("a recorded hole keeps its ends", inWindow(at(3), at(45), 4), f -> {
+                new Row<>(
+                        "a hole among archived ordinals ends at the last id",
+                        loss(HOLE, FOUND, at(5), at(900), 1),
+                        f -> {
+                            f.isWindowed = true;
+                            f.open = List.of(new OrdinalRange(1, 1));
+                        }),
+                new Row<>("a recorded hole keeps its ends", loss(HOLE, RECORDED, at(3), at(45), 4), f -> {
                     f.isWindowed = true;
                     f.keyHas(at(50), event(3, 30), event(5, 50));
                     f.recorded = new StoredLoss(0, at(3), at(45), 4, false);
                 }),
                 new Row<>(
                         "a recorded loss at the end keeps its ends",
-                        atEnd(at(25), at(70), 4),
+                        loss(END, RECORDED, at(25), at(70), 4),
                         f -> f.recorded = new StoredLoss(0, at(25), at(70), 4, true)),
-                new Row<>("a further loss widens the recorded one", atEnd(at(30), at(800), 4), f -> {
+                new Row<>("a further loss widens the recorded one", loss(END, FOUND, at(30), at(800), 4), f -> {
                     f.recorded = recorded;
                     f.suspected = at(800);
                 }),
-                new Row<>("a recorded loss keeps its ends after the next event", atEnd(at(30), at(70), 4), f -> {
-                    f.recorded = recorded;
-                    f.keyHas(at(90), event(3, 30), event(5, 90));
-                }),
+                new Row<>(
+                        "a recorded loss keeps its ends after the next event",
+                        loss(END, RECORDED, at(30), at(70), 4),
+                        f -> {
+                            f.recorded = recorded;
+                            f.keyHas(at(90), event(3, 30), event(5, 90));
+                        }),
                 new Row<>(
                         "a hole after the recorded loss is a further one",
-                        new LossRules.Missing(at(30), at(99).previous(), recorded),
+                        loss(HOLE, RECORDED, at(30), at(99).previous(), 6)
+                                .and(loss(END, RECORDED, at(30), at(70), 4).all()),
                         f -> {
                             f.recorded = recorded;
                             f.keyHas(at(99), event(3, 30), event(5, 90), event(7, 99));
                         }),
                 new Row<>(
                         "the recorded end doesn't count if more is missing before the next event",
-                        unrecorded(at(30), at(90).previous()),
+                        loss(HOLE, RECORDED, at(30), at(90).previous(), 5),
                         f -> {
                             f.recorded = recorded;
                             f.keyHas(at(90), event(3, 30), event(6, 90));
                         }),
                 new Row<>(
                         "the recorded end doesn't count if a later loss was suspected",
-                        unrecorded(at(30), at(90).previous()),
+                        loss(HOLE, RECORDED, at(30), at(90).previous(), 4),
                         f -> {
                             f.recorded = recorded;
                             f.suspected = at(80);
                             f.keyHas(at(90), event(3, 30), event(5, 90));
                         }),
-                new Row<>("a recorded loss ends when its events are back", unrecorded(at(90), ZERO), f -> {
+                new Row<>("a recorded loss ends when its events are back", Losses.NONE, f -> {
                     f.recorded = recorded;
                     f.keyHas(at(90), event(3, 30), event(4, 40), event(5, 90));
                 }),
                 new Row<>(
                         "a loss that is archived above W is reported",
-                        unrecorded(at(20), at(25)),
+                        loss(HOLE, ARCHIVED, at(20), at(25), 2),
                         f -> f.archivedLoss = new Gap(at(20), at(25), Gap.Reason.LOST)));
     }
 
     @ParameterizedTest
     @MethodSource
-    void rulesAfterTheLoad(Row<LossRules.Missing> row) {
-        assertEquals(row.expected, facts(row.change).missing());
+    void rulesAfterTheLoad(Row<Losses> row) {
+        assertEquals(row.expected, facts(row.change).losses());
     }
 }

@@ -7,6 +7,7 @@ import dev.tidemark.archive.StripeCount;
 import dev.tidemark.event.Event;
 import dev.tidemark.event.id.OrdinalRange;
 import dev.tidemark.event.id.Position;
+import dev.tidemark.keeper.Snapshots;
 import dev.tidemark.read.StreamAudit;
 import java.util.List;
 import java.util.Map;
@@ -29,7 +30,8 @@ class StripeTallyTest {
                 .events(1, BLOCK + 7);
         assertEquals(new StripeCount(BLOCK + 7, 0, 11, 1, BLOCK - 5), archived);
         ArchiveCount count = new ArchiveCount(new Position(BLOCK + 7, 1), Map.of(0, archived), 0);
-        StripeTally tally = new StripeTally(0, 3 * BLOCK + 20, 0, false, count);
+        StripeTally tally = new StripeTally(
+                0, Snapshots.of(List.of(), 0, Position.ZERO, Position.ZERO, Position.ZERO, 3 * BLOCK + 20), count);
         // 2 were missed, then 3 are void, then nobody knows how many were missed.
         List.of(BLOCK + 8, BLOCK + 11, BLOCK + 15, 3 * BLOCK + 20).forEach(ordinal -> tally.entry(event(ordinal)));
         tally.refused(List.of(new OrdinalRange(BLOCK + 12, BLOCK + 14)));

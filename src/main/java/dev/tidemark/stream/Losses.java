@@ -1,0 +1,86 @@
+package dev.tidemark.stream;
+
+import dev.tidemark.event.id.Gap;
+import dev.tidemark.event.id.Position;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.function.Predicate;
+import java.util.stream.Stream;
+
+/**
+ * The losses that the owner of a stripe knows of, or those of all stripes. Immutable, and part of a snapshot, so that readers get events and
+ * losses together. Lost acknowledged events stay here while the stripe is open. Unread entries of an adopted key leave with the events around
+ * them.
+ */
+public record Losses(List<Loss> all) {
+    public static final Losses NONE = new Losses(List.of());
+
+    public static Losses of(Loss... losses) {
+        return new Losses(List.of(losses));
+    }
+
+    public Losses and(List<Loss> more) {
+        return more.isEmpty()
+                ? this
+                : new Losses(Stream.concat(all.stream(), more.stream()).toList());
+    }
+
+    /** The same losses, with some in a later state. */
+    public Losses advanced(Loss.State next, Predicate<Loss> which) {
+        return all.isEmpty()
+                ? this
+                : new Losses(all.stream()
+                        .map(loss -> which.test(loss) ? loss.with(next) : loss)
+                        .toList());
+    }
+
+    /** The losses that stay when memory begins above {@code floor}. */
+    public Losses keptAbove(Position floor) {
+        Predicate<Loss> stays = loss -> !loss.isUnread()
+                || loss.state() != Loss.State.ARCHIVED
+                || !loss.through().isBefore(floor);
+        return all.isEmpty() ? this : new Losses(all.stream().filter(stays).toList());
+    }
+
+    /** The end of the last loss; {@link Position#ZERO} if there is none. */
+    public Position through() {
+        return all.isEmpty() ? Position.ZERO : all.stream().map(Loss::through).reduce(Position.ZERO, Position::max);
+    }
+
+    /** The ranges in which acknowledged events are lost, rising. */
+    public List<Gap> ofAcknowledged() {
+        return all.isEmpty()
+                ? List.of()
+                : all.stream().filter(loss -> !loss.isUnread()).map(Loss::gap).reduce(Gap::and).stream()
+                        .toList();
+    }
+
+    /** The gaps for a reader that goes from one position to another. Each is the part of a loss that the reader passes. */
+    public List<Gap> between(Position after, Position through) {
+        if (all.isEmpty()) {
+            return List.of();
+        }
+        List<Gap> gaps = new ArrayList<>();
+        ofAcknowledged().forEach(gap -> gap.within(after, through).ifPresent(gaps::add));
+        for (Loss loss : all) {
+            if (loss.kind() == Loss.Kind.UNREAD) {
+                loss.gap().within(after, through).ifPresent(gaps::add);
+            } else if (loss.isUnread()
+                    && loss.through().isAfter(after)
+                    && !loss.through().isAfter(through)) {
+                gaps.add(loss.gap());
+            }
+        }
+        return gaps;
+    }
+
+    /** The ordinal that the {@link Loss.Kind#END} of a stripe has left free; 0 if there is none. */
+    public long freeOrdinal() {
+        for (Loss loss : all) {
+            if (loss.kind() == Loss.Kind.END) {
+                return loss.ordinals().last();
+            }
+        }
+        return 0;
+    }
+}
