@@ -3,6 +3,7 @@ package dev.tidemark.keeper;
 import dev.tidemark.event.id.Position;
 import dev.tidemark.event.id.StripeId;
 import dev.tidemark.livelog.StripeAppender.Witness;
+import io.vertx.core.Future;
 
 /**
  * Remembers the last acknowledged entry of each stripe, outside of this process and of Redis. So a start notices what Redis lacks. Any
@@ -11,6 +12,11 @@ import dev.tidemark.livelog.StripeAppender.Witness;
 public interface LastAcknowledged {
     /** True if all acknowledgements of the predecessor are remembered; otherwise the newest may be missing. */
     boolean isExact();
+
+    /** True if Redis has gone back to before the start. A note in doubt wouldn't show that. Completes on the caller's context. */
+    default Future<Boolean> isRedisOlder() {
+        return Future.succeededFuture(false);
+    }
 
     Stripe of(StripeId stripe);
 

@@ -113,6 +113,14 @@ public interface LiveLog extends LiveLogReader, LiveLogTrimmer, LiveLogAdmin, St
 
     Future<Void> dropTombstone(StreamId stream);
 
+    // ---- for the next start of a single server
+
+    /** Keeps a mark of the server's progress under a name, also in a full Redis. */
+    Future<Void> markProgress(String name, String text);
+
+    /** The texts of {@link #markProgress}, by name. */
+    Future<Map<String, String>> progress();
+
     // ---- for the next owner of a cluster's shard
 
     /** Keeps a text that the next owner of the prefix needs. */

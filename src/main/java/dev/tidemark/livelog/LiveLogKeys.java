@@ -13,6 +13,7 @@ import dev.tidemark.event.id.StripeId;
  * <pre>
  *   tidemark:owner                                    string  id of the data directory that owns the prefix
  *   tidemark:streams                                  hash    stream name -> description (a copy)
+ *   tidemark:progress                                 hash    marks that expose an older copy, only of a single server
  *   tidemark:deleted                                  hash    generation -> tombstone, only in a shard
  *   tidemark:ends                                     hash    stream name -> where its archive ends, only in a shard
  *   tidemark:{&lt;stream>#&lt;stripe>/&lt;generation>}:live    stream  the live log of a stripe
@@ -52,6 +53,11 @@ public record LiveLogKeys(String prefix) {
     /** Key of the ids that may have been given, for an owner on another machine. */
     public String reserved() {
         return prefix + ":reserved";
+    }
+
+    /** Key of the marks by which a single server compares Redis with its data directory. */
+    public String progress() {
+        return prefix + ":progress";
     }
 
     /** Key of the registry of streams. */

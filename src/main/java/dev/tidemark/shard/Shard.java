@@ -329,6 +329,7 @@ public final class Shard {
             beginErasing();
         }
         storage.beginWork(audits);
+        ids.beginWork(work);
         work.every(options.keeperLimits().idleMs(), "unused groups stay in memory", () -> work.onWorker(groups::rest));
         if (options.shards() == 1) {
             collections.begin(interim().isPresent());

@@ -2,6 +2,7 @@ package dev.tidemark.shard;
 
 import dev.tidemark.archive.data.AcknowledgedFile;
 import dev.tidemark.archive.data.ReservationFile;
+import dev.tidemark.archive.data.ReservationFile.Progress;
 import dev.tidemark.catalog.StreamRecord;
 import dev.tidemark.event.id.Generation;
 import dev.tidemark.event.id.Position;
@@ -14,11 +15,13 @@ import dev.tidemark.runtime.Clock;
 import dev.tidemark.runtime.StartSteps;
 import dev.tidemark.shard.recovery.AcknowledgedEntries;
 import dev.tidemark.shard.recovery.Evidence;
+import dev.tidemark.shard.recovery.ProgressMarks;
 import dev.tidemark.shard.recovery.RecoveredState;
 import dev.tidemark.shard.state.Found;
 import io.vertx.core.Future;
 import io.vertx.core.Vertx;
 import java.util.Collection;
+import java.util.Optional;
 import java.util.concurrent.Executors;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -34,6 +37,11 @@ public final class ShardIds {
 
         /** Makes the reservation that was just written to the data directory known to the next owner. */
         Future<Void> keepReservation(AcknowledgedFile acknowledged);
+
+        /** Empty unless this is a single server with an external Redis. */
+        default Optional<ProgressMarks> marks() {
+            return Optional.empty();
+        }
 
         /** Records a deletion for later starts of a single server, whose tombstones soon go. Never fails. */
         default Future<Void> keepDeletion(StreamId stream) {
@@ -94,11 +102,13 @@ public final class ShardIds {
                         .withForgottenYoung(found.young().areForgotten()),
                 hasTier && (found.young().exist() || !found.listing().streams().isEmpty()),
                 found.claims(),
+                store.marks().map(ProgressMarks::copies).orElse(Evidence.Copies.NONE),
                 clock.wallMs()));
         if (!before.doubt().isEmpty()) {
-            LOG.warn("{}, and Redis was restarted: what was acknowledged last may be lost", before.doubt());
+            LOG.warn("{}: what was acknowledged last may be lost", before.doubt());
         }
         if (before.doubtsAcknowledgements()) {
+            store.marks().ifPresent(marks -> found.listing().streams().forEach(this::addNotes));
             acknowledged.doubtAll();
         }
         lacksAcknowledgements = before.doubtsAcknowledgements() || (!before.clean() && acknowledged.hasDoubts());
@@ -106,8 +116,15 @@ public final class ShardIds {
         ids = before.ids(
                 (highMs, startMs) -> callers.here(reserve(highMs, startMs)),
                 clock,
-                new AcknowledgedEntries(acknowledged, before.lastIsKnown()),
+                new AcknowledgedEntries(acknowledged, before.lastIsKnown(), this::isRedisOlder),
                 found.live().liveLog().isAlone());
+    }
+
+    /** A stop of the machine may have taken whole notes, and only a note can be in doubt. */
+    private void addNotes(StreamRecord stream) {
+        for (int i = 0; i < stream.stripes() && stream.adoption() == null; i++) {
+            var unused = acknowledged.slot(new StripeId(stream.id(), i));
+        }
     }
 
     /** Begins to reserve ids. That passes a suspected loss on, and no later owner takes the loss for a new one. */
@@ -125,6 +142,35 @@ public final class ShardIds {
     /** True if a stop of the machine may have taken the notes of events that aren't folded. */
     public boolean mayLackAcknowledgements() {
         return lacksAcknowledgements;
+    }
+
+    /** True if Redis has gone back to before the start, and may have lost events that only notes in doubt would show. */
+    public Future<Boolean> isRedisOlder() {
+        return store.marks()
+                .filter(marks -> lacksAcknowledgements)
+                .map(ProgressMarks::lacksStart)
+                .orElseGet(() -> Future.succeededFuture(false));
+    }
+
+    /** Keeps the {@link ProgressMarks} moving. A copy of the directory from after its last reservation must look older too, if events follow. */
+    void beginWork(BackgroundWork work) {
+        store.marks()
+                .ifPresent(marks -> work.every(ProgressMarks.BEAT_MS, "the reservation of ids can't be renewed", () -> {
+                    Future<?> written = acknowledged.hasChanged() && marks.isRewriteDue()
+                            ? work.onWorker(this::rewrite)
+                            : Future.succeededFuture();
+                    return written.onComplete(ended -> marks.beat());
+                }));
+    }
+
+    private void rewrite() {
+        file.rewrite(this::advance);
+        acknowledged.force();
+    }
+
+    private Progress advance(Progress progress) {
+        acknowledged.forgetChanges();
+        return store.marks().map(marks -> marks.advance(progress)).orElse(Progress.NONE);
     }
 
     /** True if the previous owner has noted acknowledgements of a stream, and has not let it become idle since. */
@@ -159,10 +205,11 @@ public final class ShardIds {
 
     private Future<Void> reserve(long highMs, long startMs) {
         return holder().compose(holder -> vertx.executeBlocking(Executors.callable(() -> {
-                    file.write(before.running(highMs, startMs, holder));
+                    file.write(before.running(highMs, startMs, holder), this::advance);
                     acknowledged.reached(archived);
                 })))
-                .compose(written -> store.keepReservation(acknowledged));
+                .compose(written -> store.keepReservation(acknowledged))
+                .onSuccess(kept -> store.marks().ifPresent(marks -> marks.reserved(highMs)));
     }
 
     /** The run id of the Redis whose loss would take acknowledged events. */
@@ -177,7 +224,7 @@ public final class ShardIds {
         // Events in an acceptance window stay in Redis, and only their notes would tell of a loss.
         acknowledged.force();
         IdReservation.Stop stop = store.stop(ids, streams);
-        file.write(before.stopped(ids, stop, found.live().facts().runId()));
+        file.write(before.stopped(ids, stop, found.live().facts().runId()), this::advance);
     }
 
     /** Tells the next owner, through Redis, where ids and frontiers stand. */

@@ -26,6 +26,7 @@ import java.util.function.Supplier;
 public final class FakePrefix implements LiveLog {
     static final String END = "end:";
     private static final String TOMBSTONE = "tombstone:";
+    private static final String PROGRESS = "progress:";
     private static final String CLAIM = "claim";
     private static final String RESERVED = "reserved";
     private static final String VOUCHER = "voucher";
@@ -430,6 +431,16 @@ public final class FakePrefix implements LiveLog {
     @Override
     public Future<Void> dropTombstone(StreamId stream) {
         return run("dropTombstone " + stream, () -> redis.texts.remove(TOMBSTONE + stream.generation()));
+    }
+
+    @Override
+    public Future<Void> markProgress(String name, String text) {
+        return run("progress " + name, () -> redis.texts.put(PROGRESS + name, text));
+    }
+
+    @Override
+    public Future<Map<String, String>> progress() {
+        return ask("progress", () -> redis.fields(PROGRESS));
     }
 
     @Override

@@ -64,6 +64,16 @@ abstract class PrefixContract {
     }
 
     @Test
+    void theNextOwnerFindsTheLastMarksOfProgress() {
+        LiveLog first = opened(1);
+        assertEquals(Map.of(), await(first.progress()));
+        await(first.markProgress("start", "1"));
+        await(first.markProgress("beat", "2"));
+        await(first.markProgress("beat", "3"));
+        assertEquals(Map.of("start", "1", "beat", "3"), await(opened(2).progress()));
+    }
+
+    @Test
     void aRenewalReplacesAReservationAndCreatesNone() {
         LiveLog log = opened(1);
         await(log.renewReservation("early"));

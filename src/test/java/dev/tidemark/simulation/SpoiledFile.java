@@ -14,7 +14,7 @@ import java.util.TreeMap;
 /**
  * The fault of one file. Streams of each kind get a history, the server ends, and any one file of its directory is made older, damaged or
  * removed. Then no stream has another's event, each missing event lies in a gap, and the tier keeps all that it had. The server may refuse
- * its start or a stream instead, and loses nothing by that once the file is back.
+ * its start or a stream instead, and loses nothing by that once the file is back. Some runs make the whole directory older instead.
  */
 final class SpoiledFile {
     private static final long SETTLED_MS = 20_000;
@@ -46,6 +46,7 @@ final class SpoiledFile {
     void run() throws IOException {
         workAndEnd();
         DiskImage older = new DiskImage(server.directory());
+        Set<String> olderStreams = Set.copyOf(events.keySet());
         server.start();
         workAndEnd();
         DiskImage whole = new DiskImage(server.directory());
@@ -56,9 +57,20 @@ final class SpoiledFile {
         fault = file + " is " + how;
         world.note("spoiled files");
         world.comment(fault);
-        older.spoil(server.directory(), file, how, world.random);
+        // A copy knows nothing of later streams. With a tier its start is refused, unless that has nothing newer.
+        boolean isWhole = !hasTier
+                && olderStreams.equals(events.keySet())
+                && world.dice("older directory").oneIn(2);
+        if (isWhole) {
+            fault = "the whole directory is older";
+            world.note(fault);
+            older.putBack(server.directory());
+        } else {
+            older.spoil(server.directory(), file, how, world.random);
+        }
 
         if (!goesOn()) {
+            world.check(!isWhole, "%s, and the server refuses it", fault);
             world.note("a spoiled file is put back");
             whole.putBack(server.directory(), file);
             server.start();

@@ -40,6 +40,9 @@ public final class AcknowledgedFile implements AutoCloseable {
     private final boolean exact;
     private final Position newest;
 
+    /** Set by any keeper. */
+    private volatile boolean hasChanged;
+
     // Guarded by this object.
     private MappedByteBuffer[] blocks = {};
     private final Map<Long, Integer> slots = new HashMap<>();
@@ -124,6 +127,15 @@ public final class AcknowledgedFile implements AutoCloseable {
         return slots.entrySet().stream().anyMatch(slot -> !new Slot(slot.getValue(), slot.getKey()).isCertain());
     }
 
+    /** True if a slot has got an acknowledgement since {@link #forgetChanges}. Doesn't block. */
+    public boolean hasChanged() {
+        return hasChanged;
+    }
+
+    public void forgetChanges() {
+        hasChanged = false;
+    }
+
     /** True if the first stripe of a stream has a slot. */
     public synchronized boolean has(Generation stream) {
         return slots.containsKey(stream.number());
@@ -176,6 +188,9 @@ public final class AcknowledgedFile implements AutoCloseable {
         public void acknowledged(Position entry, long ordinal) {
             block.putLong(entryAt, EventId.fits(entry) ? EventId.of(entry).number() : 0);
             block.putLong(ordinalAt, ordinal + 1);
+            if (!hasChanged) {
+                hasChanged = true;
+            }
         }
 
         /** False if later acknowledgements may be missing. */

@@ -14,6 +14,7 @@ import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.util.HashMap;
 import java.util.Map;
+import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
 /** The data directory's forced reservation of ids. All calls block; one thread at a time. */
@@ -29,6 +30,11 @@ public final class ReservationFile {
     private boolean restored;
 
     private boolean forced = true;
+
+    private volatile Progress progress = Progress.NONE;
+
+    /** The reservation that this process has written last. */
+    private @Nullable Reservation written;
 
     ReservationFile(Path file) {
         this.file = file;
@@ -75,6 +81,17 @@ public final class ReservationFile {
     }
 
     /**
+     * The marks by which a single server compares its directory with an external Redis. Older versions drop them. Each is 0 if unknown.
+     *
+     * @param writes rises with each write of this file; Redis gets it afterwards
+     * @param beat the last beat that Redis had confirmed
+     * @param start the mark that the writer's start has left in Redis
+     */
+    public record Progress(long writes, long beat, long start) {
+        public static final Progress NONE = new Progress(0, 0, 0);
+    }
+
+    /**
      * The reservation that was written last, or null if there never was one.
      *
      * @throws ArchiveException if there is a file that can't be read. That never counts as "nothing", because ids could be given twice
@@ -86,6 +103,8 @@ public final class ReservationFile {
                 throw new IOException("its format isn't known");
             }
             highestMs = json.getLong("highest_ms", 0L);
+            JsonObject marks = json.getJsonObject("progress", new JsonObject());
+            progress = new Progress(marks.getLong("writes", 0L), marks.getLong("beat", 0L), marks.getLong("start", 0L));
             return new Reservation(
                     json.getLong("high_ms"),
                     json.getBoolean("clean", false),
@@ -145,6 +164,11 @@ public final class ReservationFile {
         return highestMs;
     }
 
+    /** The progress that was last read or written. Doesn't block; any thread. */
+    public Progress progress() {
+        return progress;
+    }
+
     /** True if the reservation came from another data directory, without the archive that was there. */
     public synchronized boolean isRestored() {
         return restored;
@@ -166,6 +190,10 @@ public final class ReservationFile {
 
     /** The text of a reservation that follows the present one, for {@link #restore}. Doesn't block; any thread. */
     public String format(Reservation reservation) {
+        return format(reservation, Progress.NONE);
+    }
+
+    private String format(Reservation reservation, Progress marks) {
         JsonObject json = new JsonObject()
                 .put("format", FORMAT)
                 .put("high_ms", reservation.highMs())
@@ -187,16 +215,34 @@ public final class ReservationFile {
         if (reservation.redisRunId() != null) {
             json.put("redis_run_id", reservation.redisRunId());
         }
+        if (!marks.equals(Progress.NONE)) {
+            json.put("progress", JsonObject.of("writes", marks.writes, "beat", marks.beat, "start", marks.start));
+        }
         return json.encode() + "\n";
     }
 
     /** Replaces the reservation, which is on disk when the call returns. */
-    public synchronized void write(Reservation reservation) {
+    public void write(Reservation reservation) {
+        write(reservation, before -> Progress.NONE);
+    }
+
+    /** The same with the progress that follows the present one. */
+    public synchronized void write(Reservation reservation, UnaryOperator<Progress> advance) {
+        Progress next = advance.apply(progress);
         highestMs = Math.max(highestMs, reservation.highMs());
         try {
-            Disk.replace(file, format(reservation), forced);
+            Disk.replace(file, format(reservation, next), forced);
+            progress = next;
+            written = reservation;
         } catch (IOException e) {
             throw Disk.failed("the reservation of ids in " + file + " can't be written", e);
+        }
+    }
+
+    /** Writes the reservation of this process again, with the next progress. Does nothing before the first write, or after a stop. */
+    public synchronized void rewrite(UnaryOperator<Progress> advance) {
+        if (written != null && !written.clean()) {
+            write(written, advance);
         }
     }
 }

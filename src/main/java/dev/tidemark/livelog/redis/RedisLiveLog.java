@@ -485,6 +485,16 @@ public final class RedisLiveLog implements LiveLog {
                 .arg(stream.generation().toString())));
     }
 
+    @Override
+    public Future<Void> markProgress(String name, String text) {
+        return setField(keys.progress(), name, text);
+    }
+
+    @Override
+    public Future<Map<String, String>> progress() {
+        return fields(keys.progress());
+    }
+
     private Future<Void> setField(String hash, String field, String value) {
         return sendAll(List.of(Scripts.eval(Scripts.SET_FIELD, hash).arg(field).arg(value)));
     }

@@ -4,13 +4,22 @@ import dev.tidemark.archive.data.AcknowledgedFile;
 import dev.tidemark.event.id.Position;
 import dev.tidemark.event.id.StripeId;
 import dev.tidemark.keeper.LastAcknowledged;
+import io.vertx.core.Future;
+import java.util.function.Supplier;
 
 /**
  * The keepers' last acknowledgements, kept in the data directory.
  *
  * @param isExact true if all acknowledgements of the predecessor are in the file
+ * @param askRedis see {@link #isRedisOlder}
  */
-public record AcknowledgedEntries(AcknowledgedFile file, boolean isExact) implements LastAcknowledged {
+public record AcknowledgedEntries(AcknowledgedFile file, boolean isExact, Supplier<Future<Boolean>> askRedis)
+        implements LastAcknowledged {
+    @Override
+    public Future<Boolean> isRedisOlder() {
+        return askRedis.get();
+    }
+
     @Override
     public Stripe of(StripeId stripe) {
         return new InFile(file.slot(stripe));

@@ -22,7 +22,20 @@ public record Evidence(
         Redis redis,
         boolean hadStreams,
         Claims claims,
+        Copies copies,
         long nowMs) {
+
+    /** The evidence without a comparison of {@link ProgressMarks}. */
+    public Evidence(
+            Reserved reserved,
+            Acknowledged acknowledged,
+            Position archived,
+            Redis redis,
+            boolean hadStreams,
+            Claims claims,
+            long nowMs) {
+        this(reserved, acknowledged, archived, redis, hadStreams, claims, Copies.NONE, nowMs);
+    }
 
     /**
      * The reservation of ids.
@@ -91,5 +104,16 @@ public record Evidence(
     public record Claims(long epochInRedis, long epochInTier, boolean doubted, boolean tierIsWhole) {
         /** The evidence of a single server. */
         public static final Claims NONE = new Claims(0, 0, false, false);
+    }
+
+    /**
+     * The comparison of a single server's directory with an external Redis, by {@link ProgressMarks}.
+     *
+     * @param isRedisOlder true if Redis lacks a write that it had confirmed
+     * @param isDirectoryOlder true if Redis knows of a later reservation than the directory has
+     * @param laterHighMs H of that reservation; 0 if there is none
+     */
+    public record Copies(boolean isRedisOlder, boolean isDirectoryOlder, long laterHighMs) {
+        public static final Copies NONE = new Copies(false, false, 0);
     }
 }

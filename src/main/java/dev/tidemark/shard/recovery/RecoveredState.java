@@ -6,6 +6,7 @@ import dev.tidemark.keeper.IdReservation;
 import dev.tidemark.keeper.LastAcknowledged;
 import dev.tidemark.runtime.Clock;
 import java.util.Map;
+import java.util.Optional;
 
 /**
  * The state that the previous owner left, as far as it can be believed. A pure function of the {@link Evidence}.
@@ -43,11 +44,12 @@ public record RecoveredState(
                 || (outdated && restored)
                 || evidence.redis().forgotYoung();
         String reason = outdated ? "the archive is newer than the rest of the data directory" : doubt(left, evidence);
-        String doubt = redisMayHaveLost ? reason : "";
+        String doubt = olderCopy(left, evidence)
+                .orElse(redisMayHaveLost && !reason.isEmpty() ? reason + ", and Redis was restarted" : "");
+        long knownMs = Math.max(left.highMs(), evidence.copies().laterHighMs());
         // A Redis that has lost events may have lost their reservation too.
         long startMs = outdated || (restored && !doubt.isEmpty())
-                ? IdReservation.above(
-                        Math.max(left.highMs(), evidence.archived().ms()), evidence.nowMs())
+                ? IdReservation.above(Math.max(knownMs, evidence.archived().ms()), evidence.nowMs())
                 : left.highMs();
         long lostBelowMs = doubt.isEmpty() ? left.lostBelowMs() : Math.max(left.lostBelowMs(), startMs);
         boolean keepsMark = doubt.isEmpty() && (left.lossMark() != 0 || lostBelowMs == 0);
@@ -66,7 +68,9 @@ public record RecoveredState(
     /** True if an owner has run that the reservation and the acknowledgements know nothing of. */
     private static boolean isOutdated(Evidence evidence) {
         boolean ownerIsForgotten = evidence.reserved().last() == null || isLost(evidence.claims());
-        return (ownerIsForgotten && evidence.hadStreams()) || archiveIsNewer(evidence);
+        return (ownerIsForgotten && evidence.hadStreams())
+                || archiveIsNewer(evidence)
+                || evidence.copies().isDirectoryOlder();
     }
 
     /** True if Redis has forgotten an owner, and perhaps events of it that the tier lacks. */
@@ -108,6 +112,18 @@ public record RecoveredState(
             return "the machine was restarted, Redis was a replica";
         }
         return evidence.redis().syncsAlways() ? "" : "the machine was restarted, Redis doesn't sync always";
+    }
+
+    /** The reason why an older copy of the directory or of Redis may hide a loss. Complete acknowledgements show what Redis lacks. */
+    private static Optional<String> olderCopy(Reservation left, Evidence evidence) {
+        if (evidence.copies().isDirectoryOlder()) {
+            return Optional.of("the data directory is an older copy, because Redis knows of a later reservation");
+        }
+        boolean areInDoubt =
+                !evidence.acknowledged().isExact() || evidence.acknowledged().hasDoubts();
+        return evidence.copies().isRedisOlder() && areInDoubt && !left.clean()
+                ? Optional.of("the machine was restarted, and Redis has gone back")
+                : Optional.empty();
     }
 
     // ---- going on from here

@@ -5,6 +5,7 @@ import dev.tidemark.archive.StreamRecords;
 import dev.tidemark.archive.data.AcknowledgedFile;
 import dev.tidemark.archive.data.DataDirectory;
 import dev.tidemark.archive.data.Disk;
+import dev.tidemark.archive.data.ReservationFile;
 import dev.tidemark.archive.shared.Reunion;
 import dev.tidemark.archive.shared.SharedFiles;
 import dev.tidemark.archive.shared.SharedQueue;
@@ -23,6 +24,7 @@ import dev.tidemark.shard.FormatMarks;
 import dev.tidemark.shard.Machine;
 import dev.tidemark.shard.ShardOptions;
 import dev.tidemark.shard.recovery.Evidence;
+import dev.tidemark.shard.recovery.ProgressMarks;
 import dev.tidemark.shard.storage.OnDisk;
 import dev.tidemark.shard.storage.Storage;
 import dev.tidemark.shard.storage.WithTier;
@@ -43,6 +45,7 @@ import java.util.concurrent.Callable;
 import java.util.concurrent.Executors;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
+import org.jspecify.annotations.Nullable;
 
 /** The state of a single server, whose next start has the same data directory. A tier is only a copy, and may be away. */
 public final class LocalState implements ShardState {
@@ -51,8 +54,10 @@ public final class LocalState implements ShardState {
     private final Found found;
     private final FormatGate formats;
     private final DeletedStreams deleted;
+    private final @Nullable ProgressMarks marks;
 
-    private LocalState(Vertx vertx, Found found, DeletedStreams deleted) {
+    private LocalState(Vertx vertx, Found found, DeletedStreams deleted, @Nullable ProgressMarks marks) {
+        this.marks = marks;
         this.deleted = deleted;
         formats = new FormatMarks(vertx, found.data()::mark);
         this.vertx = vertx;
@@ -125,7 +130,20 @@ public final class LocalState implements ShardState {
                                         new Found.Young(onDisk.queue(), onDisk.own(), young, Position.ZERO));
                             }));
                 })
-                .map(found -> new LocalState(vertx, found, deleted));
+                .compose(found -> compare(found, machine).map(marks -> new LocalState(vertx, found, deleted, marks)));
+    }
+
+    /** Null for our own Redis, whose files are part of each copy of the directory. */
+    private static Future<@Nullable ProgressMarks> compare(Found found, Machine machine) {
+        ReservationFile file = found.data().reservation();
+        return found.live().child() != null
+                ? Future.succeededFuture()
+                : machine.vertx()
+                        .executeBlocking(Executors.callable(() -> {
+                            var unused = file.read();
+                        }))
+                        .compose(read -> ProgressMarks.open(
+                                found.live().liveLog(), found.data().id(), file, machine.clock()));
     }
 
     /**
@@ -242,6 +260,11 @@ public final class LocalState implements ShardState {
     @Override
     public Future<Void> keepReservation(AcknowledgedFile acknowledged) {
         return vertx.executeBlocking(Executors.callable(acknowledged::force)).mapEmpty();
+    }
+
+    @Override
+    public Optional<ProgressMarks> marks() {
+        return Optional.ofNullable(marks);
     }
 
     @Override

@@ -421,7 +421,13 @@ public class OnDisk implements Storage {
     @Override
     public Future<?> foldRest(long timeoutMs) {
         LastFold last = new LastFold(ground, streams().view(), fold, store);
-        return last.quiet().compose(quiet -> foldLast(last, timeoutMs)).onSuccess(all -> stopsInOrder = all && hasRun);
+        return last.quiet()
+                .compose(quiet -> foldLast(last, timeoutMs))
+                // An older Redis looks as if closed streams had nothing left.
+                .compose(all -> all
+                        ? ground.ids().isRedisOlder().map(older -> !older).otherwise(false)
+                        : Future.succeededFuture(false))
+                .onSuccess(all -> stopsInOrder = all && hasRun);
     }
 
     @Override

@@ -13,6 +13,7 @@ import dev.tidemark.shard.recovery.Evidence.Redis;
 import dev.tidemark.shard.recovery.Evidence.Reserved;
 import java.util.List;
 import java.util.Map;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
@@ -40,6 +41,7 @@ class RecoveredStateTest {
     private static final Map<String, Acknowledged> ACKNOWLEDGEMENTS = Map.of(
             "exact", new Acknowledged(true, true, LAST),
             "rebooted", new Acknowledged(true, false, LAST),
+            "in doubt", new Acknowledged(true, true, LAST, true),
             "none", Acknowledged.NONE);
 
     private static final Map<String, Position> ARCHIVES = Map.of(
@@ -137,5 +139,54 @@ class RecoveredStateTest {
                 List.of(found.startMs(), found.lostBelowMs(), found.clean(), found.lastIsKnown()));
         assertTrue(doubt == null ? found.doubt().isEmpty() : found.doubt().contains(doubt), found::toString);
         assertEquals(!reserved.isRestored(), found.stop().folded(), "a shard's newest events may be only in Redis");
+    }
+
+    @ParameterizedTest
+    @CsvSource(delimiter = '|', textBlock = """
+            # reservation | acks    | older     | start | lost below | last known | doubt
+            killed       | exact    | Redis     | H     | 0     | true  |
+            killed       | in doubt | Redis     | H     | H     | true  | Redis has gone back
+            killed       | rebooted | Redis     | H     | H     | false | Redis has gone back
+            replicated   | rebooted | Redis     | ahead | ahead | false | Redis has gone back
+            stopped      | rebooted | Redis     | H     | 0     | false |
+            killed       | exact    | directory | ahead | ahead | false | is an older copy
+            stopped      | rebooted | directory | ahead | ahead | false | is an older copy
+            """)
+    void anOlderCopyRaisesADoubtUnlessTheAcknowledgementsExposeItsLosses(
+            String reservation,
+            String acknowledgements,
+            String older,
+            String start,
+            String lostBelow,
+            boolean lastIsKnown,
+            String doubt) {
+        RecoveredState found = RecoveredState.of(new Evidence(
+                RESERVATIONS.get(reservation),
+                ACKNOWLEDGEMENTS.get(acknowledgements),
+                LAST,
+                REDIS.get("same"),
+                false,
+                Claims.NONE,
+                new Evidence.Copies(older.equals("Redis"), older.equals("directory"), 0),
+                NOW_MS));
+        assertEquals(
+                List.of(TIMES.get(start), TIMES.get(lostBelow), lastIsKnown),
+                List.of(found.startMs(), found.lostBelowMs(), found.lastIsKnown()));
+        assertTrue(doubt == null ? found.doubt().isEmpty() : found.doubt().contains(doubt), found::toString);
+    }
+
+    @Test
+    void theGapOfAnOlderDirectoryCoversIdsThatWereAheadOfTheClock() {
+        Evidence.Copies older = new Evidence.Copies(false, true, NOW_MS + 60_000);
+        RecoveredState found = RecoveredState.of(new Evidence(
+                RESERVATIONS.get("stopped"),
+                Acknowledged.NONE,
+                LAST,
+                REDIS.get("same"),
+                false,
+                Claims.NONE,
+                older,
+                NOW_MS));
+        assertTrue(found.lostBelowMs() >= older.laterHighMs(), found::toString);
     }
 }

@@ -23,6 +23,7 @@ public enum RecoveryMutant {
                         : given.redis(),
                 given.hadStreams(),
                 given.claims(),
+                given.copies(),
                 given.nowMs()));
         return new RecoveredState(
                 this == GOES_ON_AT_THE_CLOCK ? Math.min(right.startMs(), given.nowMs()) : right.startMs(),

@@ -1,0 +1,136 @@
+package dev.tidemark.shard.recovery;
+
+import dev.tidemark.archive.data.ReservationFile;
+import dev.tidemark.archive.data.ReservationFile.Progress;
+import dev.tidemark.livelog.LiveLog;
+import dev.tidemark.runtime.Clock;
+import io.vertx.core.Future;
+import java.util.Map;
+import java.util.concurrent.TimeUnit;
+
+/**
+ * Lets a single server's reservation file and its external Redis each expose an older copy of the other. Each side gets a number only after
+ * the other has it, so neither a kill nor a restart of Redis with its files makes one look older. Redis has two marks:
+ *
+ * <pre>
+ *   start   &lt;id of the data directory&gt; &lt;number of the start&gt;
+ *   beat    &lt;id of the data directory&gt; &lt;number of the beat&gt; &lt;writes of the file&gt; &lt;H&gt;
+ * </pre>
+ *
+ * Beats go on in any Redis. The start's mark is written only once, so it still shows later that Redis has gone back to before that start.
+ * No append waits for any of this. Any thread.
+ */
+public final class ProgressMarks {
+    /** Pause between two beats. */
+    public static final long BEAT_MS = 2_000;
+
+    /** Longer than the pause between two reservations of a busy server, which so writes its file no more often. */
+    private static final long REWRITE_MS = 4_000;
+
+    private static final String START = "start";
+    private static final String BEAT = "beat";
+
+    private final LiveLog redis;
+    private final String directory;
+    private final ReservationFile file;
+    private final Clock clock;
+
+    /** The marks that the start has found in Redis. */
+    private final Progress found;
+
+    private final Evidence.Copies copies;
+
+    /** 0 if Redis was older already at the start, which then accounts for all losses before it. */
+    private final long start;
+
+    // Guarded by this object.
+    private long sentBeat;
+    private long confirmedBeat;
+    private long highMs;
+    private long writtenNs;
+    private Future<Void> beating = Future.succeededFuture();
+
+    /** Compares Redis with a file that was read, and leaves the mark of this start. That hides nothing from the next start. */
+    public static Future<ProgressMarks> open(LiveLog redis, String directory, ReservationFile file, Clock clock) {
+        return redis.progress().compose(texts -> {
+            ProgressMarks marks = new ProgressMarks(redis, directory, file, clock, texts);
+            return marks.start == 0
+                    ? Future.succeededFuture(marks)
+                    : redis.markProgress(START, directory + " " + marks.start).map(marks);
+        });
+    }
+
+    private ProgressMarks(
+            LiveLog redis, String directory, ReservationFile file, Clock clock, Map<String, String> texts) {
+        this.redis = redis;
+        this.directory = directory;
+        this.file = file;
+        this.clock = clock;
+        found = new Progress(number(texts, BEAT, 2), number(texts, BEAT, 1), number(texts, START, 1));
+        Progress onDisk = file.progress();
+        boolean isRedisOlder = found.beat() < onDisk.beat() || found.start() < onDisk.start();
+        boolean isDirectoryOlder = onDisk.writes() > 0 && onDisk.writes() < found.writes();
+        copies = new Evidence.Copies(isRedisOlder, isDirectoryOlder, isDirectoryOlder ? number(texts, BEAT, 3) : 0);
+        start = isRedisOlder ? 0 : above(found.start());
+        confirmedBeat = found.beat();
+        sentBeat = Math.max(found.beat(), onDisk.beat());
+    }
+
+    /** A number of a mark; 0 if the mark is missing, or is that of another data directory. */
+    private long number(Map<String, String> texts, String mark, int index) {
+        String[] parts = texts.getOrDefault(mark, "").split(" ", -1);
+        return index < parts.length && parts[0].equals(directory) && parts[index].matches("\\d{1,18}")
+                ? Long.parseLong(parts[index])
+                : 0;
+    }
+
+    /** Numbers follow the clock, so that they also pass those that only a backup of Redis still has. */
+    private long above(long number) {
+        return Math.max(number + 1, clock.wallMs());
+    }
+
+    /** The result of the comparison at the start. */
+    public Evidence.Copies copies() {
+        return copies;
+    }
+
+    /** True if Redis has gone back to before this start by now. */
+    public Future<Boolean> lacksStart() {
+        return start == 0
+                ? Future.succeededFuture(false)
+                : redis.progress().map(texts -> number(texts, START, 1) != start);
+    }
+
+    /** The progress for the next write of the file. */
+    public synchronized Progress advance(Progress before) {
+        writtenNs = clock.monotonicNs();
+        return new Progress(Math.max(before.writes(), found.writes()) + 1, confirmedBeat, start);
+    }
+
+    /** True if the file should be written for acknowledgements that have come since its last write. */
+    public synchronized boolean isRewriteDue() {
+        return clock.monotonicNs() - writtenNs >= TimeUnit.MILLISECONDS.toNanos(REWRITE_MS);
+    }
+
+    /** Follows each reservation. Beats begin with the first one, which passes the result of the comparison on. */
+    public synchronized void reserved(long newHighMs) {
+        highMs = newHighMs;
+        beat();
+    }
+
+    /** Sends a beat, unless one is under way. A failure is left to the next beat. */
+    public synchronized void beat() {
+        if (highMs > 0 && beating.isComplete()) {
+            sentBeat = above(sentBeat);
+            long number = sentBeat;
+            beating = redis.markProgress(
+                            BEAT,
+                            directory + " " + number + " " + file.progress().writes() + " " + highMs)
+                    .onSuccess(written -> confirmed(number));
+        }
+    }
+
+    private synchronized void confirmed(long beat) {
+        confirmedBeat = Math.max(confirmedBeat, beat);
+    }
+}
