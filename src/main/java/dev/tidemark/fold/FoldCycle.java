@@ -7,18 +7,19 @@ import dev.tidemark.event.id.Gap;
 import dev.tidemark.event.id.OrdinalRange;
 import dev.tidemark.event.id.OrdinalSet;
 import dev.tidemark.event.id.Position;
+import dev.tidemark.event.id.StripeId;
 import dev.tidemark.keeper.SealedChunks;
 import dev.tidemark.livelog.LiveLogReader;
 import dev.tidemark.livelog.LiveLogTrimmer;
 import dev.tidemark.runtime.Clock;
 import dev.tidemark.stream.LiveStream;
 import dev.tidemark.stream.Loss;
-import dev.tidemark.stream.Losses;
 import dev.tidemark.stream.SafeMark;
 import dev.tidemark.stream.StreamSnapshot;
 import io.vertx.core.Future;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.stream.IntStream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -162,46 +163,33 @@ class FoldCycle {
         });
     }
 
-    /**
-     * Ends the search for what lost files of the archive held: memory and live log have no more of it. The rest is archived as lost, and
-     * readers are told, before anything newer is folded.
-     */
+    /** Ends the search for the events of lost files: memory and live log have no more. The rest is archived as lost, before anything newer. */
     Future<Boolean> endSearch(StreamFold fold) {
-        Position end = fold.archive.readableThrough();
-        Position through = fold.refoldThrough;
-        List<List<OrdinalRange>> lost = new ArrayList<>();
-        for (int s = 0; s < fold.stream.stripes(); s++) {
-            lost.add(fold.notFound(s));
-            for (OrdinalRange range : lost.get(s)) {
-                LOG.error("stripe {}: events #{} are lost with files of the archive", fold.stream.stripe(s), range);
-                // A reader that has the last event is told, too.
-                Position last = Position.max(through, end.next());
-                Losses known = fold.stream.snapshot(s).losses();
-                // The ordinal that the opening has left free stands for the loss that it has found.
-                fold.archive.appendMissing(
-                        s,
-                        range,
-                        true,
-                        fold.startWatermark,
-                        range.contains(known.freeOrdinal()) ? Position.max(last, known.through()) : last);
-            }
-        }
-        fold.archive.force();
-        fold.archive.publish(end);
-        fold.searched(lost);
-        List<Future<Void>> told = new ArrayList<>();
-        for (int s = 0; s < fold.stream.stripes(); s++) {
-            int stripe = s;
-            told.add(keepers.lost(
-                    fold.stream,
-                    s,
-                    fold.lacking.stream()
-                            .filter(loss -> loss.stripe() == stripe)
-                            .toList(),
-                    new Gap(end, through, Gap.Reason.LOST),
-                    fold.accounted.get(s).through()));
-        }
-        return Future.all(told).map(all -> true);
+        Gap nothing = new Gap(fold.archive.readableThrough(), fold.refoldThrough, Gap.Reason.LOST);
+        List<Integer> stripes =
+                IntStream.range(0, fold.stream.stripes()).boxed().toList();
+        List<Loss> lost =
+                stripes.stream().flatMap(s -> fold.notFound(s).stream()).toList();
+        return report(fold, lost).compose(reported -> {
+            lost.forEach(loss -> append(fold, loss));
+            fold.archive.force();
+            fold.archive.publish(nothing.from());
+            fold.searched(lost);
+            return Future.all(stripes.stream()
+                            .map(s -> keepers.nothingIsLeft(
+                                    fold.stream,
+                                    s,
+                                    nothing,
+                                    fold.accounted.get(s).through()))
+                            .toList())
+                    .map(true);
+        });
+    }
+
+    /** Reports new losses to their owners before they are archived, so that readers and archive get the same ends. */
+    private Future<?> report(StreamFold fold, List<Loss> found) {
+        return Future.all(
+                found.stream().map(loss -> keepers.lost(fold.stream, loss)).toList());
     }
 
     /** Archives the losses of an adopted stream that no event follows, once all its events are archived. False if there are none. */
@@ -270,7 +258,8 @@ class FoldCycle {
                     Slice.count(again) > Slice.count(slices) && !new SliceCheck(fold, again, List.of()).hasLost();
             List<Slice> best = fuller ? again : slices;
             return refusedBehind(fold, best.get(best.size() - 1).last())
-                    .compose(refused -> write(fold, best, new SliceCheck(fold, best, refused)));
+                    .map(refused -> new SliceCheck(fold, best, refused))
+                    .compose(check -> report(fold, check.forOwners()).compose(reported -> write(fold, best, check)));
         });
     }
 
@@ -294,25 +283,26 @@ class FoldCycle {
 
     // ---- steps 3 to 6 ----
 
-    private static void tell(LiveStream stream, Loss hole) {
-        if (stream.id().generation().isAdopted()) {
+    private static void log(StreamFold fold, Loss loss) {
+        LiveStream stream = fold.stream;
+        StripeId stripe = stream.stripe(loss.stripe());
+        OrdinalRange ordinals = loss.ordinals();
+        if (loss.isUnread()) {
             LOG.warn(
                     "{}: {} entries behind {} were gone before they could be read",
                     stream.name(),
-                    hole.ordinals().isCounted() ? hole.ordinals().count() : "an unknown number of",
-                    stream.id().generation().idText(hole.from()));
-        } else if (hole.ordinals().count() == 1
-                && hole.ordinals().first()
-                        == stream.snapshot(hole.stripe()).losses().freeOrdinal()) {
+                    ordinals.isCounted() ? ordinals.count() : "an unknown number of",
+                    stream.id().generation().idText(loss.from()));
+        } else if (fold.isRefolding()) {
+            LOG.error("stripe {}: events #{} are lost with files of the archive", stripe, ordinals);
+        } else if (ordinals.count() == 1
+                && ordinals.first() == stream.snapshot(loss.stripe()).losses().freeOrdinal()) {
             LOG.warn(
                     "stripe {}: the archive has a gap after {}, because events from before the start may be lost",
-                    stream.stripe(hole.stripe()),
-                    hole.from());
+                    stripe,
+                    loss.from());
         } else {
-            LOG.error(
-                    "stripe {}: events #{} are lost: neither memory nor Redis has them",
-                    stream.stripe(hole.stripe()),
-                    hole.ordinals());
+            LOG.error("stripe {}: events #{} are lost: neither memory nor Redis has them", stripe, ordinals);
         }
     }
 
@@ -342,7 +332,7 @@ class FoldCycle {
     private static void append(StreamFold fold, Loss hole) {
         boolean isLost = hole.kind() != Loss.Kind.VOID;
         if (isLost) {
-            tell(fold.stream, hole);
+            log(fold, hole);
         }
         fold.archive.appendMissing(hole.stripe(), hole.ordinals(), isLost, hole.from(), hole.through());
     }

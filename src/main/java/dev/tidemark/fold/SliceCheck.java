@@ -11,7 +11,6 @@ import dev.tidemark.stream.StripeSnapshot;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
-import org.jspecify.annotations.Nullable;
 
 /**
  * Step 2 of a fold. Checks that ids rise and lie above W. Also checks that each ordinal that should be archived with the slice is accounted
@@ -77,6 +76,13 @@ final class SliceCheck {
     /** True if nothing explains some of these ordinals. */
     boolean hasLost() {
         return missing.stream().anyMatch(loss -> loss.kind() != Loss.Kind.VOID);
+    }
+
+    /** The holes that lost files have left. Any other lies below memory, where each reader meets its missing ordinals or its record. */
+    List<Loss> forOwners() {
+        return missing.stream()
+                .filter(loss -> fold.isRefolding() && loss.kind() == Loss.Kind.HOLE)
+                .toList();
     }
 
     /** Goes through the events once; returns the id of the last one. */
@@ -177,59 +183,36 @@ final class SliceCheck {
         return Position.max(loss.from(), loss.through().previous());
     }
 
+    /** Finds the ends of missing ordinals. Those of a known loss stay within the ends that readers already get. */
     private Loss missing(int stripe, OrdinalRange ordinals, Loss.Kind kind) {
         StripeSnapshot memory = fold.stream.snapshot(stripe);
-        // Events that were archived went with files of the archive, not at the start.
-        Loss start = kind == Loss.Kind.VOID || ordinals.last() <= fold.archive.provenOrdinal(stripe)
-                ? null
-                : memory.losses().all().stream()
-                        .filter(loss -> !loss.isUnread()
-                                && ordinals.first() <= loss.ordinals().last())
-                        .findFirst()
-                        .orElse(null);
-        Loss between = memory.hasWindow() ? null : between(stripe, ordinals, kind, start);
-        if (between != null) {
-            return between;
+        boolean isLost = kind == Loss.Kind.HOLE;
+        Loss known = isLost && !fold.isRefolding() ? memory.losses().withAnyOf(ordinals) : null;
+        Position from = known == null ? fold.startWatermark : known.from();
+        // Readers of the live log have got the floor as the end.
+        Position end = isLost && !memory.hasWindow() && memory.floorOrdinal() == ordinals.last()
+                ? memory.floor()
+                : Position.MAX;
+        if (known != null) {
+            end = known.ordinals().contains(ordinals.last()) ? known.through() : Position.MAX;
         }
-        // The record comes before the last event, so W proves the record, too.
-        Position through = start == null ? last : Position.min(start.through(), last);
-        Position after = start == null ? fold.startWatermark : start.from();
-        return new Loss(stripe, Position.min(after, through.previous()), through, ordinals, kind);
-    }
-
-    /** Places missing ordinals between their neighbours, where ids rise with ordinals. Null if the next event isn't in the slice. */
-    private @Nullable Loss between(int stripe, OrdinalRange ordinals, Loss.Kind kind, @Nullable Loss start) {
+        // Where ids rise with ordinals, the hole lies between its neighbours. Another stripe may have moved W past it.
         Position below = fold.lastArchived.get(stripe);
-        if (start != null && below.equals(fold.startWatermark)) {
-            // Another stripe may have moved W past the loss.
-            below = Position.min(below, start.from());
-        }
-        for (Slice slice : slices) {
+        below = below.equals(fold.startWatermark) ? Position.min(below, from) : below;
+        for (Slice slice : memory.hasWindow() ? List.<Slice>of() : slices) {
             for (int i = slice.from(); i < slice.to(); i++) {
-                if (slice.chunk().stripe(i) != stripe) {
-                    continue;
-                }
-                Position id = slice.chunk().position(i);
-                if (slice.chunk().ordinal(i) > ordinals.last()) {
-                    Position above = id.previous();
-                    if (start != null
-                            && start.through().isAfter(below)
-                            && ordinals.last() <= start.ordinals().last()) {
-                        above = Position.min(above, start.through());
+                if (slice.chunk().stripe(i) == stripe) {
+                    Position id = slice.chunk().position(i);
+                    if (slice.chunk().ordinal(i) > ordinals.last()) {
+                        Position above = end.isAfter(below) ? Position.min(end, id.previous()) : id.previous();
+                        return new Loss(stripe, below, above, ordinals, kind);
                     }
-                    StripeSnapshot memory = fold.stream.snapshot(stripe);
-                    if (kind != Loss.Kind.VOID
-                            && start == null
-                            && memory.floorOrdinal() == ordinals.last()
-                            && memory.floor().isAfter(below)) {
-                        // Readers of the live log have been told this end.
-                        above = Position.min(above, memory.floor());
-                    }
-                    return new Loss(stripe, below, above, ordinals, kind);
+                    below = id;
                 }
-                below = id;
             }
         }
-        return null;
+        // The record comes before the last event, so W proves the record, too.
+        Position through = Position.min(end, last);
+        return new Loss(stripe, Position.min(from, through.previous()), through, ordinals, kind);
     }
 }

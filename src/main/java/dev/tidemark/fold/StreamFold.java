@@ -3,12 +3,12 @@ package dev.tidemark.fold;
 import dev.tidemark.archive.ArchiveAppender;
 import dev.tidemark.event.chunk.Chunk;
 import dev.tidemark.event.chunk.Slice;
-import dev.tidemark.event.id.OrdinalRange;
 import dev.tidemark.event.id.OrdinalSet;
 import dev.tidemark.event.id.Position;
 import dev.tidemark.stream.FoldStatus;
 import dev.tidemark.stream.LiveStream;
 import dev.tidemark.stream.Loss;
+import dev.tidemark.stream.StripeSnapshot;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
 import java.util.ArrayList;
@@ -36,9 +36,6 @@ final class StreamFold {
     Position archivedThrough = Position.ZERO;
     /** W before files of the archive were lost, while what they held is searched for; else {@link Position#ZERO}. */
     Position refoldThrough = Position.ZERO;
-    /** The losses that this search has archived. */
-    final List<Loss> lacking = new ArrayList<>();
-
     /** True while a cycle is under way. */
     boolean running;
     /** True while the cycle only waits for its stream to open. The opening may need the lane, to store a loss. */
@@ -124,7 +121,6 @@ final class StreamFold {
     void proven(Position through) {
         if (!known || !through.equals(archivedThrough)) {
             refoldThrough = through.isBefore(archive.watermark()) ? archive.watermark() : Position.ZERO;
-            lacking.clear();
         }
         if (known && !through.equals(archivedThrough)) {
             known = false;
@@ -141,26 +137,33 @@ final class StreamFold {
         return !refoldThrough.equals(Position.ZERO);
     }
 
-    /** The ordinals of a stripe that this search hasn't found. Call this at its end. */
-    List<OrdinalRange> notFound(int stripe) {
+    /** The events of a stripe that this search hasn't found. Call this at its end. */
+    List<Loss> notFound(int stripe) {
+        StripeSnapshot memory = stream.snapshot(stripe);
         OrdinalSet there = accounted.get(stripe).copy();
         there.addAll(stream.voided(stripe));
         // In a stripe with an acceptance window, an earlier arrival may have a higher id.
-        for (Slice slice : stream.snapshot(stripe).aboveAll(archivedThrough)) {
+        for (Slice slice : memory.aboveAll(archivedThrough)) {
             there.addAll(slice.chunk().voided(slice.from()));
             there.add(slice.chunk().ordinal(slice.from()));
         }
-        return there.missingThrough(archive.provenOrdinal(stripe));
+        // A reader that has the last event gets the gap, too. A free ordinal stands for the loss that the opening has
+        // found.
+        Position end = Position.max(refoldThrough, archive.readableThrough().next());
+        Position withFree = Position.max(end, memory.losses().through());
+        return there.missingThrough(archive.provenOrdinal(stripe)).stream()
+                .map(range -> new Loss(
+                        stripe,
+                        startWatermark,
+                        range.contains(memory.losses().freeOrdinal()) ? withFree : end,
+                        range,
+                        Loss.Kind.HOLE))
+                .toList();
     }
 
-    /** Notes that the search is over, and that what it hasn't found is archived as lost. */
-    void searched(List<List<OrdinalRange>> lost) {
-        for (int s = 0; s < lost.size(); s++) {
-            accounted.get(s).addAll(lost.get(s));
-            for (OrdinalRange range : lost.get(s)) {
-                lacking.add(new Loss(s, startWatermark, refoldThrough, range, Loss.Kind.HOLE));
-            }
-        }
+    /** Notes that the search is over, and that the events which it hasn't found are archived as lost. */
+    void searched(List<Loss> lost) {
+        lost.forEach(loss -> accounted.get(loss.stripe()).add(loss.ordinals()));
         archivedOrdinal = countArchived();
         refoldThrough = Position.ZERO;
     }
@@ -186,11 +189,6 @@ final class StreamFold {
 
     /** Notes a slice that is forced and published. */
     void folded(List<Slice> slices, SliceCheck check) {
-        if (isRefolding()) {
-            check.missing().stream()
-                    .filter(loss -> loss.kind() == Loss.Kind.HOLE)
-                    .forEach(lacking::add);
-        }
         accountedFor(check.accounted());
         archivedThrough = check.last();
         firstLive = firstLive.equals(Position.ZERO) ? slices.get(0).first() : firstLive;

@@ -12,6 +12,7 @@ import dev.tidemark.event.id.Position;
 import dev.tidemark.keeper.append.PendingAppend;
 import dev.tidemark.keeper.append.Refusals;
 import dev.tidemark.keeper.stripe.AdoptedStripe;
+import dev.tidemark.keeper.stripe.StripeMemory;
 import dev.tidemark.keeper.stripe.StripeOwner;
 import dev.tidemark.livelog.StripeAppender;
 import dev.tidemark.runtime.Beats;
@@ -206,9 +207,18 @@ public final class KeeperGroup implements Keepers, Appends, SealedChunks, Stripe
     }
 
     @Override
-    public Future<Void> lost(LiveStream stream, int stripe, List<Loss> losses, Gap nothing, long lastOrdinal) {
+    public Future<Void> lost(LiveStream stream, Loss loss) {
+        return inMemory(stream, loss.stripe(), memory -> memory.lost(loss));
+    }
+
+    @Override
+    public Future<Void> nothingIsLeft(LiveStream stream, int stripe, Gap range, long lastOrdinal) {
+        return inMemory(stream, stripe, memory -> memory.nothingIsLeft(range, lastOrdinal));
+    }
+
+    private Future<Void> inMemory(LiveStream stream, int stripe, Consumer<StripeMemory> change) {
         return call(owner(stream, stripe), keeper -> {
-            keeper.stripe((KeeperStream) stream, stripe).memory.lost(losses, nothing, lastOrdinal);
+            change.accept(keeper.stripe((KeeperStream) stream, stripe).memory);
             return Future.succeededFuture();
         });
     }

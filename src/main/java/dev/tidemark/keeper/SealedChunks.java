@@ -5,7 +5,6 @@ import dev.tidemark.event.id.Position;
 import dev.tidemark.stream.LiveStream;
 import dev.tidemark.stream.Loss;
 import io.vertx.core.Future;
-import java.util.List;
 
 /** The calls of the fold to the keepers. Any thread; futures complete on the caller's context. */
 public interface SealedChunks {
@@ -19,12 +18,13 @@ public interface SealedChunks {
     /** Tells the keeper that everything at or below {@code watermark} is archived and forced, so that memory may release it. */
     void folded(LiveStream stream, int stripe, Position watermark, long lastOrdinal);
 
+    /** Reports a loss that the fold has found, before the fold archives it. Completes when readers get the gap. */
+    Future<Void> lost(LiveStream stream, Loss loss);
+
     /**
-     * Tells the keeper that files of the archive went away with events that nobody else has. Completes when readers are told.
+     * Reports that files of the archive went away, and that no stripe has an event left in a range.
      *
-     * @param losses empty if other stripes lost events, but this one didn't
-     * @param nothing a range in which nothing is left, in any stripe
      * @param lastOrdinal the stripe's highest ordinal in the archive
      */
-    Future<Void> lost(LiveStream stream, int stripe, List<Loss> losses, Gap nothing, long lastOrdinal);
+    Future<Void> nothingIsLeft(LiveStream stream, int stripe, Gap range, long lastOrdinal);
 }

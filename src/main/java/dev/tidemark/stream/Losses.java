@@ -1,11 +1,13 @@
 package dev.tidemark.stream;
 
 import dev.tidemark.event.id.Gap;
+import dev.tidemark.event.id.OrdinalRange;
 import dev.tidemark.event.id.Position;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Predicate;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The losses that the owner of a stripe knows of, or those of all stripes. Immutable, and part of a snapshot, so that readers get events and
@@ -27,11 +29,8 @@ public record Losses(List<Loss> all) {
 
     /** The same losses, with some in a later state. */
     public Losses advanced(Loss.State next, Predicate<Loss> which) {
-        return all.isEmpty()
-                ? this
-                : new Losses(all.stream()
-                        .map(loss -> which.test(loss) ? loss.with(next) : loss)
-                        .toList());
+        Stream<Loss> advanced = all.stream().map(loss -> which.test(loss) ? loss.with(next) : loss);
+        return new Losses(advanced.toList());
     }
 
     /** The losses that stay when memory begins above {@code floor}. */
@@ -51,17 +50,18 @@ public record Losses(List<Loss> all) {
     public List<Gap> ofAcknowledged() {
         return all.isEmpty()
                 ? List.of()
-                : all.stream().filter(loss -> !loss.isUnread()).map(Loss::gap).reduce(Gap::and).stream()
-                        .toList();
+                : Gap.joined(all.stream()
+                        .filter(loss -> !loss.isUnread())
+                        .map(Loss::gap)
+                        .toList());
     }
 
-    /** The gaps for a reader that goes from one position to another. Each is the part of a loss that the reader passes. */
+    /** The gaps for a reader that goes through memory from one position to another. Each is the part of a loss that the reader passes. */
     public List<Gap> between(Position after, Position through) {
         if (all.isEmpty()) {
             return List.of();
         }
-        List<Gap> gaps = new ArrayList<>();
-        ofAcknowledged().forEach(gap -> gap.within(after, through).ifPresent(gaps::add));
+        List<Gap> gaps = between(after, through, List.of());
         for (Loss loss : all) {
             if (loss.kind() == Loss.Kind.UNREAD) {
                 loss.gap().within(after, through).ifPresent(gaps::add);
@@ -72,6 +72,34 @@ public record Losses(List<Loss> all) {
             }
         }
         return gaps;
+    }
+
+    /**
+     * The same for a reader of the archive, which has the unread entries itself. A listed loss is reported from here alone: the fold archives
+     * it within the same ends, but at a place that a reader reaches later.
+     *
+     * @param archived the gaps of the archive's page
+     */
+    public List<Gap> between(Position after, Position through, List<Gap> archived) {
+        List<Gap> gaps = new ArrayList<>(archived);
+        for (Loss loss : all) {
+            gaps.removeIf(gap ->
+                    !loss.isUnread() && loss.gap().contains(gap) && gap.to().isAfter(loss.watermark()));
+        }
+        ofAcknowledged().forEach(gap -> gap.within(after, through).ifPresent(gaps::add));
+        return gaps;
+    }
+
+    /** The first loss of acknowledged events that has one of these ordinals; null if there is none. */
+    public @Nullable Loss withAnyOf(OrdinalRange ordinals) {
+        for (Loss loss : all) {
+            if (!loss.isUnread()
+                    && (loss.ordinals().contains(ordinals.first())
+                            || ordinals.contains(loss.ordinals().first()))) {
+                return loss;
+            }
+        }
+        return null;
     }
 
     /** The ordinal that the {@link Loss.Kind#END} of a stripe has left free; 0 if there is none. */

@@ -288,8 +288,14 @@ public final class AdoptedWorld implements SealedChunks, TakeIn {
     }
 
     @Override
-    public Future<Void> lost(LiveStream stream, int stripe, List<Loss> losses, Gap nothing, long lastOrdinal) {
-        keeper.stripe((KeeperStream) stream, stripe).memory.lost(losses, nothing, lastOrdinal);
+    public Future<Void> lost(LiveStream live, Loss loss) {
+        keeper.stripe((KeeperStream) live, loss.stripe()).memory.lost(loss);
+        return Future.succeededFuture();
+    }
+
+    @Override
+    public Future<Void> nothingIsLeft(LiveStream live, int stripe, Gap range, long lastOrdinal) {
+        keeper.stripe((KeeperStream) live, stripe).memory.nothingIsLeft(range, lastOrdinal);
         return Future.succeededFuture();
     }
 }

@@ -436,8 +436,14 @@ public final class KeeperWorld implements SealedChunks {
     }
 
     @Override
-    public Future<Void> lost(LiveStream live, int stripe, List<Loss> losses, Gap nothing, long lastOrdinal) {
-        keeper.stripe(stream, stripe).memory.lost(losses, nothing, lastOrdinal);
+    public Future<Void> lost(LiveStream live, Loss loss) {
+        keeper.stripe(stream, loss.stripe()).memory.lost(loss);
+        return Future.succeededFuture();
+    }
+
+    @Override
+    public Future<Void> nothingIsLeft(LiveStream live, int stripe, Gap range, long lastOrdinal) {
+        keeper.stripe(stream, stripe).memory.nothingIsLeft(range, lastOrdinal);
         return Future.succeededFuture();
     }
 

@@ -1,5 +1,8 @@
 package dev.tidemark.event.id;
 
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
 import java.util.Optional;
 
 /**
@@ -61,6 +64,19 @@ public record Gap(Position from, Position to, Reason reason, long events, int me
                 Position.max(to, other.to),
                 reason,
                 events == 0 || other.events == 0 ? 0 : events + other.events);
+    }
+
+    /** The gaps in rising order. Gaps of the same reason that meet are joined. */
+    public static List<Gap> joined(List<Gap> gaps) {
+        List<Gap> rising = new ArrayList<>(gaps);
+        rising.sort(Comparator.comparing(Gap::from));
+        List<Gap> joined = new ArrayList<>();
+        for (Gap gap : rising) {
+            Gap before = joined.isEmpty() ? null : joined.get(joined.size() - 1);
+            boolean meets = before != null && before.reason == gap.reason && !gap.from.isAfter(before.to);
+            joined.add(meets ? joined.remove(joined.size() - 1).and(gap) : gap);
+        }
+        return joined;
     }
 
     /** Causes of gaps. */

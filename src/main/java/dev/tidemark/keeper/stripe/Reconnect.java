@@ -82,7 +82,7 @@ public final class Reconnect {
         Position lastEntry = memory.lastEntry();
         // A fold doesn't end this, because the next owner of a cluster's shard has only what was uploaded.
         boolean stillLacking = memory.lastOrdinal() == lackingSince;
-        boolean lossPending = endsWithFreeOrdinal() || stillLacking;
+        boolean endsWithLoss = memory.losses().freeOrdinal() > memory.lastOrdinal();
         List<Event> found = new ArrayList<>();
         return new LastIdRepair(
                         context,
@@ -95,8 +95,8 @@ public final class Reconnect {
                     hasLess = hasLess(there, lastEntry);
                     lackingSince = hasLess ? memory.lastOrdinal() : lackingSince;
                     // An ordinary id tells the next start that something is missing below it, until an event follows.
-                    boolean tells = (hasLess || lossPending) && !isArchived;
-                    Position fence = tells ? fenceThatTells() : context.mint.fence(0);
+                    boolean tells = (hasLess || endsWithLoss || stillLacking) && !isArchived;
+                    Position fence = tells ? fenceThatTells(endsWithLoss) : context.mint.fence(0);
                     evidence = tells ? fence : Position.ZERO;
                     return appender.fence(context.stripe, fence).map(fence);
                 })
@@ -112,14 +112,10 @@ public final class Reconnect {
     }
 
     /** While no event follows a loss, all that Redis can lack lies below the end of that loss. */
-    private Position fenceThatTells() {
-        return endsWithFreeOrdinal()
+    private Position fenceThatTells(boolean endsWithLoss) {
+        return endsWithLoss
                 ? context.mint.fenceAfterLoss(0, memory.losses().all().get(0).through())
                 : context.mint.next(0);
-    }
-
-    private boolean endsWithFreeOrdinal() {
-        return memory.losses().freeOrdinal() > memory.lastOrdinal();
     }
 
     private boolean hasLess(LiveLogState there, Position lastEntry) {

@@ -469,11 +469,18 @@ public final class StripeMemory {
         }
     }
 
-    /** See {@link SealedChunks#lost}. */
-    public void lost(List<Loss> found, Gap nothing, long ordinal) {
+    /** See {@link SealedChunks#lost}. A fold that failed reports the same loss again. */
+    public void lost(Loss loss) {
+        if (isOpen() && !losses.all().contains(loss)) {
+            losses = losses.and(List.of(loss));
+            publish();
+        }
+    }
+
+    /** See {@link SealedChunks#nothingIsLeft}. */
+    public void nothingIsLeft(Gap range, long ordinal) {
         if (isOpen()) {
-            losses = losses.and(found);
-            timeline().nothingIsLeft(nothing, ordinal);
+            timeline().nothingIsLeft(range, ordinal);
             publish();
         }
     }

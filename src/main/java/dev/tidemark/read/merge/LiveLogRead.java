@@ -156,7 +156,7 @@ final class LiveLogRead {
                     !given.isEmpty() && given.get(given.size() - 1).last().equals(through);
         }
         at = through;
-        return new Page(events, source.besidesStart(gaps), through);
+        return new Page(events, gaps, through);
     }
 
     private static Part fromMemory(StripeSnapshot memory, Position after, int count) {

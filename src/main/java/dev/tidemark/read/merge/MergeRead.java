@@ -128,17 +128,6 @@ public final class MergeRead implements PagedRead {
         return page.rising(MergePage.End.REACHED);
     }
 
-    /** Moves the cursor to {@code to}, because all events up to there are given. Returns the gaps on the way. */
-    private List<Gap> pass(Position to) {
-        return pass(to, source.gaps(given, to));
-    }
-
-    private List<Gap> pass(Position to, List<Gap> gaps) {
-        given = Position.max(given, to);
-        position = Position.max(position, to);
-        return gaps;
-    }
-
     // ---- events removed from the archive
 
     private void passRemoved(PageBuilder page, List<Gap> removed) {
@@ -170,9 +159,12 @@ public final class MergeRead implements PagedRead {
         return followTo(snapshot, slices.get(slices.size() - 1).last());
     }
 
-    /** Moves the cursor through memory to {@code last}, because all events up to there are given. Returns the gaps on the way. */
+    /** Moves the cursor through memory or the live log to {@code last}, because all events up to there are given. Returns the gaps on the way. */
     public List<Gap> followTo(StreamSnapshot snapshot, Position last) {
-        return pass(last, snapshot.gaps(given, last));
+        List<Gap> gaps = snapshot.gaps(given, last);
+        given = Position.max(given, last);
+        position = Position.max(position, last);
+        return gaps;
     }
 
     /** Skips everything between the reader's cursor and the tail of {@code snapshot}; returns the gap. */
@@ -200,9 +192,9 @@ public final class MergeRead implements PagedRead {
                     }
                     source.gave(Place.ARCHIVE, archived.events().count());
                     page.skip(source.skippedBytes() - skippedBefore);
-                    page.announce(archived.gaps());
                     page.addAll(start.unseen(List.of(archived.events().slice())));
-                    page.announce(pass(last));
+                    page.announce(source.gaps(given, last, archived.gaps()));
+                    given = Position.max(given, last);
                     position = archived.more() ? last : Position.max(end, last);
                     return fill(page);
                 });
@@ -241,7 +233,7 @@ public final class MergeRead implements PagedRead {
                         page.announce(follow(snapshot, live.events()));
                     }
                     for (Gap gap : live.gaps()) {
-                        page.announce(pass(gap.to()));
+                        page.announce(followTo(snapshot, gap.to()));
                     }
                     position = live.through();
                     return fill(page);

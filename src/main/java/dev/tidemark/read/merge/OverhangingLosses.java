@@ -1,6 +1,5 @@
 package dev.tidemark.read.merge;
 
-import dev.tidemark.archive.ArchivePage;
 import dev.tidemark.event.id.Cursor;
 import dev.tidemark.event.id.Gap;
 import dev.tidemark.event.id.Position;
@@ -74,7 +73,8 @@ final class OverhangingLosses implements PagedRead {
                 .toList();
         Position watermark = source.watermark();
         Future<List<Gap>> archived = through.isBefore(watermark) && !through.isBefore(source.removedThrough())
-                ? source.archived(through, watermark, AHEAD_EVENTS, AHEAD_BYTES).map(ArchivePage::gaps)
+                ? source.archived(through, watermark, AHEAD_EVENTS, AHEAD_BYTES)
+                        .map(page -> source.gaps(through, through, page.gaps()))
                 : Future.succeededFuture(List.of());
         return archived.map(ahead -> Stream.concat(inMemory.stream(), ahead.stream())
                 // The part below this request belongs to it too: earlier requests of a paging reader weren't told.

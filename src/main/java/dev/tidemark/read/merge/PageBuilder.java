@@ -4,7 +4,6 @@ import dev.tidemark.event.chunk.Slice;
 import dev.tidemark.event.id.Gap;
 import java.util.ArrayList;
 import java.util.Collections;
-import java.util.Comparator;
 import java.util.List;
 
 /** A page that is being filled from several places in turn. */
@@ -73,30 +72,14 @@ final class PageBuilder {
     }
 
     MergePage rising(MergePage.End end) {
-        return new MergePage(events, joined(), end, end != MergePage.End.AWAY);
+        return new MergePage(events, Gap.joined(gaps), end, end != MergePage.End.AWAY);
     }
 
     /** Returns the page of a descending read, whose slices were added newest first. */
     MergePage falling(MergePage.End end, boolean complete) {
         Collections.reverse(events);
-        List<Gap> falling = joined();
+        List<Gap> falling = Gap.joined(gaps);
         Collections.reverse(falling);
         return new MergePage(events, falling, end, complete && end != MergePage.End.AWAY);
-    }
-
-    /** The gaps in rising order. Gaps of the same reason that meet are joined. */
-    private List<Gap> joined() {
-        gaps.sort(Comparator.comparing(Gap::from));
-        List<Gap> joined = new ArrayList<>();
-        for (Gap gap : gaps) {
-            int newest = joined.size() - 1;
-            Gap before = newest < 0 ? null : joined.get(newest);
-            if (before != null && before.reason() == gap.reason() && !gap.from().isAfter(before.to())) {
-                joined.set(newest, before.and(gap));
-            } else {
-                joined.add(gap);
-            }
-        }
-        return joined;
     }
 }

@@ -226,8 +226,7 @@ public final class ReverseRead implements PagedRead {
                     Position next = archived.more() ? given : after.next();
                     source.gave(Place.ARCHIVE, archived.events().count());
                     page.skip(source.skippedBytes() - skippedBefore);
-                    page.announce(archived.gaps());
-                    page.announce(source.gaps(Position.max(next.previous(), from), before.previous()));
+                    page.announce(source.gaps(Position.max(next.previous(), from), before.previous(), archived.gaps()));
                     page.add(archived.events().slice());
                     before = next;
                     return fill(page);

@@ -29,7 +29,6 @@ import dev.tidemark.runtime.Lease;
 import dev.tidemark.runtime.ReadLane;
 import dev.tidemark.runtime.Workers;
 import dev.tidemark.stream.LiveStream;
-import dev.tidemark.stream.Loss;
 import dev.tidemark.stream.Losses;
 import dev.tidemark.stream.StreamSnapshot;
 import dev.tidemark.stream.StripeSnapshot;
@@ -37,7 +36,6 @@ import dev.tidemark.stream.StripeTails;
 import io.vertx.core.Future;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Optional;
 import java.util.concurrent.Callable;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
@@ -227,28 +225,12 @@ public class StreamSource {
 
     /** The parts between two positions of the known losses of acknowledged events. */
     public List<Gap> gaps(Position after, Position through) {
-        return snapshot().losses().ofAcknowledged().stream()
-                .flatMap(gap -> gap.within(after, through).stream())
-                .toList();
+        return gaps(after, through, List.of());
     }
 
-    /**
-     * Leaves out what {@link #gaps} tells, because archive and live log may know of the same loss with other bounds. An older loss stays
-     * whole: the reader may have passed its beginning before this start.
-     */
-    List<Gap> besidesStart(List<Gap> gaps) {
-        Losses losses = snapshot().losses();
-        if (losses.ofAcknowledged().isEmpty()) {
-            return gaps;
-        }
-        Gap loss = losses.ofAcknowledged().get(0);
-        Position archived = losses.all().stream().map(Loss::watermark).reduce(Position.MAX, Position::min);
-        return gaps.stream()
-                .flatMap(gap -> gap.reason() != Gap.Reason.LOST || !gap.to().isAfter(archived)
-                        ? Stream.of(gap)
-                        : Stream.of(gap.within(Position.ZERO, loss.from()), gap.within(loss.to(), Position.MAX))
-                                .flatMap(Optional::stream))
-                .toList();
+    /** See {@link Losses#between(Position, Position, List)}. */
+    List<Gap> gaps(Position after, Position through, List<Gap> archived) {
+        return snapshot().losses().between(after, through, archived);
     }
 
     public Cursor cursor(Position position) {
@@ -398,16 +380,15 @@ public class StreamSource {
 
     private Future<ArchivePage> page(boolean far, long bytes, Callable<ArchivePage> read) {
         if (far && farWorkers.onlyWaits()) {
-            return on(true, read).map(this::besidesStart);
+            return on(true, read);
         }
         ReadLane lane = far ? memory.tier : sieve == null ? memory.disk : memory.search;
         return lane.read(
-                        bytes,
-                        () -> on(far, read),
-                        () -> new Problem(
-                                Problem.Kind.UNAVAILABLE,
-                                "the archive of '" + stream.name() + "' can't be read: object storage doesn't respond"))
-                .map(this::besidesStart);
+                bytes,
+                () -> on(far, read),
+                () -> new Problem(
+                        Problem.Kind.UNAVAILABLE,
+                        "the archive of '" + stream.name() + "' can't be read: object storage doesn't respond"));
     }
 
     private Future<LiveLogPage> livePage(int count, Supplier<Future<LiveLogPage>> read) {
@@ -415,10 +396,6 @@ public class StreamSource {
                 memory.eventsBytes(count, PageWalk.PAGE_BYTES),
                 read,
                 () -> new LiveLogException(LiveLogException.Kind.NOT_SENT, "Redis doesn't respond to earlier reads"));
-    }
-
-    private ArchivePage besidesStart(ArchivePage page) {
-        return new ArchivePage(page.events(), besidesStart(page.gaps()), page.more());
     }
 
     /** Reads entries of a stripe. */
