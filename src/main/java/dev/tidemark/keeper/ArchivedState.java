@@ -51,5 +51,9 @@ public interface ArchivedState {
         public Archived {
             open = List.copyOf(open);
         }
+
+        public boolean accountsFor(long ordinal) {
+            return ordinal <= lastOrdinal && open.stream().noneMatch(range -> range.contains(ordinal));
+        }
     }
 }

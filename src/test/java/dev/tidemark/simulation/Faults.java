@@ -19,8 +19,8 @@ import java.util.Objects;
  * <li>The owner is killed, also within a write or a start; stops in order; hands over; is replaced while it lives; stays down for hours.
  * <li>Its machine loses power, or its disk once the tier knows of the start. The newest entry of the shared queue is damaged, or its index lost.
  * <li>Redis is unreachable, slow or full; connections break, and their commands arrive late or never, also the ends of streams alone.
- * <li>Redis comes back whole, empty or older, while the owner runs or is down. An older one admits that it doesn't sync always, and is never from
- *     before the owner's machine was started. The {@link JoinedFaults} have the other cases.
+ * <li>Redis comes back whole, empty or older, while the owner runs or is down. An older one admits that it doesn't sync always.
+ *     The {@link JoinedFaults} have the other cases.
  * <li>The tier fails all requests or some, or one kind of write. The disk is full, or forces fail. The clock jumps.
  * <li>A node is paused, drained, or cut off from the table or from other nodes. Links break. Segments arrive long after their uploads failed.
  * <li>Redis fails over to a replica that has everything, or to one that lags and that no append has waited for.
@@ -36,7 +36,6 @@ final class Faults {
     private final Site site;
     private final Model model;
     private Runnable older;
-    private long savedBootId;
     private long savedMs;
     private long redisTroubledUntilMs;
     private long lastEndMs;
@@ -250,7 +249,6 @@ final class Faults {
         if (plan.loss() == Plan.Loss.NEWEST) {
             world.trace("Redis saves");
             older = world.saveRedis();
-            savedBootId = world.bootId;
             savedMs = world.time.elapsedMs();
         }
     }
@@ -264,7 +262,7 @@ final class Faults {
         // A Redis that is older than a cluster's tombstones brings deleted streams back.
         boolean isRecent = !plan.inCluster()
                 || world.time.elapsedMs() - savedMs < site.owner.configuration.get(ConfigurationKey.ERASE_WITHIN);
-        older = isRecent && savedBootId == site.owner.machine.bootId() ? older : null;
+        older = isRecent ? older : null;
         world.note(older == null ? "Redis loses everything" : "Redis comes back older");
         Objects.requireNonNullElse(older, world::emptyRedis).run();
         model.lose(false);

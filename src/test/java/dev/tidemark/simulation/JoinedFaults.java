@@ -28,6 +28,10 @@ final class JoinedFaults {
         if (losesRedis && dice.oneIn(2)) {
             bySteps.put(dice.nextInt(steps / 3, steps), new OlderRedis(world, dice, site, traffic)::run);
         }
+        Dice late = world.dice("late backup");
+        if (losesRedis && late.oneIn(2)) {
+            bySteps.put(late.nextInt(steps / 3, steps), () -> new LateBackup(world, late, site, traffic).run());
+        }
         if (losesRedis && plan.inCluster() && dice.oneIn(3)) {
             bySteps.put(dice.nextInt(steps / 3, steps), new TwoPrimaries(world, dice, site, traffic)::run);
         }

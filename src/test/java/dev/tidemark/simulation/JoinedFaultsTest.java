@@ -62,6 +62,16 @@ class JoinedFaultsTest {
                 (world, dice, site, traffic) -> new TwoPrimaries(world, dice, site, traffic).run());
     }
 
+    @ParameterizedTest(name = "-Dtidemark.seed={0}")
+    @MethodSource("seeds")
+    void aLateBackupHidesNoLossAndStopsNoArchiving(long seed) throws Exception {
+        play(
+                seed,
+                List.of(Plan.Kind.values()),
+                "",
+                (world, dice, site, traffic) -> new LateBackup(world, dice, site, traffic).run());
+    }
+
     private static void play(long seed, List<Plan.Kind> kinds, String more, Fault fault) throws Exception {
         World world = Seeds.newWorld(seed);
         Dice dice = world.dice("joined faults");
@@ -89,6 +99,7 @@ class JoinedFaultsTest {
                 }
             }
             scene.run(12_000);
+            streams.forEach(stream -> scene.await(scene.writers.fold(stream)));
             streams.forEach(scene::checkWhole);
         });
     }

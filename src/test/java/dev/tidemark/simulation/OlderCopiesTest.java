@@ -63,6 +63,50 @@ class OlderCopiesTest {
 
     @ParameterizedTest
     @ValueSource(strings = {YOUNG, FOLDERS})
+    void aServerThatHasRestartedNoticesACopyFromJustBeforeThePowerLoss(String settings) throws Exception {
+        play(SERVER, settings + LAZY, s -> {
+            Runnable older = archiveAndCopyRedis(s);
+            Position lost = appendAndLosePower(s);
+            startAndReplaceRedis(s, older);
+            s.run(5_000);
+            s.assertLacks("s", lost, "one");
+        });
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void theNextStartNoticesThatCopyToo(boolean stopsInOrder) throws Exception {
+        play(SERVER, FOLDERS + LAZY, s -> {
+            Runnable older = archiveAndCopyRedis(s);
+            Position lost = appendAndLosePower(s);
+            startAndReplaceRedis(s, older);
+            s.archive("other", "one");
+            s.run(10_000);
+            if (stopsInOrder) {
+                s.stopAndStart();
+            } else {
+                s.killAndStart();
+            }
+            s.assertLacks("s", lost, "one");
+        });
+    }
+
+    @Test
+    void aStreamWhoseWholeNoteIsLostGetsItsGapToo() throws Exception {
+        play(SERVER, FOLDERS + LAZY, s -> {
+            byte[] forced = Files.readAllBytes(s.site.data.resolve("acknowledged"));
+            s.create("s", Map.of());
+            Runnable older = s.world.saveRedis();
+            Position lost = appendAndLosePower(s);
+            Files.write(s.directory().resolve("acknowledged"), forced);
+            startAndReplaceRedis(s, older);
+            s.run(2_000);
+            s.assertLacks("s", lost);
+        });
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {YOUNG, FOLDERS})
     void restartsOfRedisWithItsFilesAroundAPowerLossAddNoGap(String settings) throws Exception {
         play(SERVER, settings + LAZY, s -> {
             s.archive("quiet", "one");

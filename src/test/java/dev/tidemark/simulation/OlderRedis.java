@@ -49,9 +49,14 @@ record OlderRedis(World world, Dice dice, Site site, Traffic traffic) {
 
     private void losePower(long copiedMs, boolean startsFirst) throws IOException {
         world.note("Redis is from before a power loss");
+        if (!startsFirst && dice.oneIn(2)) {
+            site.run(SilentLosses.RECENT_MS);
+            traffic.append();
+            site.run(dice.nextInt(300));
+        }
         site.kill(true);
-        if (startsFirst || syncsAlways()) {
-            traffic.model().silentLosses.powerLossThenOlderRedis(copiedMs);
+        if (!startsFirst && syncsAlways()) {
+            traffic.model().silentLosses.powerLossWithRecentRedis(copiedMs);
         }
         if (startsFirst) {
             site.start();

@@ -15,6 +15,9 @@ import java.util.function.BiPredicate;
 final class SilentLosses {
     private record Allowance(String name, BiPredicate<History, History.Sent> covers) {}
 
+    /** Greatest age of a copy of Redis that a single server may take for Redis's own files. */
+    static final long RECENT_MS = 15_000;
+
     private final World world;
     private final Site site;
     private final List<Allowance> allowances = new ArrayList<>();
@@ -45,10 +48,12 @@ final class SilentLosses {
                         stream.events.values().stream().anyMatch(event -> allowance.covers.test(stream, event)));
     }
 
-    /** guarantees.md: a single server has lost power just now, and Redis returns to a copy from before. Archived events stay. */
-    void powerLossThenOlderRedis(long copiedMs) {
-        allowFrom("a power loss, then an older Redis", copiedMs, (stream, event) -> event.mayBeLost)
-                .run();
+    /** guarantees.md: a single server has lost power just now, and its next start finds a recent copy of Redis. Archived events stay. */
+    void powerLossWithRecentRedis(long copiedMs) {
+        if (world.time.elapsedMs() - copiedMs < RECENT_MS) {
+            allowFrom("a power loss with a recent Redis", copiedMs, (stream, event) -> event.mayBeLost)
+                    .run();
+        }
     }
 
     /** cluster.md: all nodes have died just now, and Redis is restored from a backup. Uploaded events stay. */

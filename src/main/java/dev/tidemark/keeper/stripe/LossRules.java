@@ -88,8 +88,10 @@ final class LossRules {
 
     static boolean needsNewestOrdinal(StripeEvidence e) {
         return !e.key().state().last().equals(Position.ZERO)
-                && (e.unarchived() != null
+                && ((e.recorded() != null
+                                && e.recorded().through().isAfter(e.archived().watermark()))
                         || e.stripe().stripes() > 1
+                        || e.key().state().last().isBefore(e.archived().watermark())
                         || e.archived().lastOrdinal() > e.archived().endOrdinal()
                         || e.acknowledged().ordinal() > e.archived().lastOrdinal());
     }
@@ -98,9 +100,11 @@ final class LossRules {
         return applies ? through : Position.ZERO;
     }
 
+    /** A key that ends with an earlier entry may still have that ordinal, from before a loss. */
     private static boolean lacksAcknowledged(StripeEvidence e) {
-        return e.acknowledged().ordinal()
-                > Math.max(e.archived().lastOrdinal(), e.key().newestOrdinal());
+        return e.acknowledged().ordinal() > e.archived().lastOrdinal()
+                && (e.acknowledged().ordinal() > e.key().newestOrdinal()
+                        || e.acknowledged().entry().isAfter(e.key().state().last()));
     }
 
     /** Stripes share W, so a stripe with few events may rightly end below W. Its newest ordinal decides then. */
@@ -176,6 +180,10 @@ final class LossRules {
                     && (followed != null || stored.ordinal() == loaded.lastOrdinal() + 1);
             after = isAlone ? stored.from() : Position.min(after, stored.from());
             through = holes.last <= stored.ordinal() ? stored.through() : Position.max(through, stored.through());
+        }
+        if (stored != null && holes.last >= stored.ordinal()) {
+            // Only some of its events may have returned.
+            after = Position.min(after, stored.from());
         }
         through = Position.max(through, atEnd);
         Gap archived = e.archived().untold();
@@ -266,7 +274,7 @@ final class LossRules {
         long belowArchived = archived.open().stream()
                 .mapToLong(open -> lastHole(known, open.first() - 1, open.last() + 1))
                 .reduce(0, Math::max);
-        long aboveArchived = lastHole(known, archived.lastOrdinal(), loaded.lastOrdinal());
+        long aboveArchived = lastHole(known, archived.lastOrdinal(), loaded.lastOrdinal() + 1);
         Position through = belowArchived > 0
                 ? loaded.lastId()
                 : when(aboveArchived > 0, Position.max(archived.watermark(), EventId.lastBelow(lastEntry)));

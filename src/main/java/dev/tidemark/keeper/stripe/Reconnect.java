@@ -44,6 +44,10 @@ public final class Reconnect {
     /** The newest ordinal in Redis when Redis was found to have lost entries; -1 if that never happened. */
     private long lackingSince = -1;
 
+    private GivenOrdinals givenAtOpening = GivenOrdinals.NONE;
+    /** The same, and the ordinals of the appends that the last fence has shut out. */
+    private GivenOrdinals given = GivenOrdinals.NONE;
+
     private boolean hasLess;
     /** The last fence if it was an ordinary id; else {@link Position#ZERO}. */
     private Position evidence = Position.ZERO;
@@ -56,7 +60,9 @@ public final class Reconnect {
     }
 
     /** Notes the last entry and the key's position at the opening of the stripe. */
-    void opened(Position keyPosition) {
+    void opened(Position keyPosition, GivenOrdinals given) {
+        givenAtOpening = given;
+        this.given = given;
         startEntry = memory.lastEntry();
         startPosition = keyPosition;
     }
@@ -91,6 +97,7 @@ public final class Reconnect {
                         Math.max(context.nowMs(), context.loop.reservation.furthestMs()),
                         context.acknowledged.witness())
                 .startAbove()
+                .compose(there -> withoutReturned(appender, there))
                 .compose(there -> {
                     hasLess = hasLess(there, lastEntry);
                     lackingSince = hasLess ? memory.lastOrdinal() : lackingSince;
@@ -100,8 +107,11 @@ public final class Reconnect {
                     evidence = tells ? fence : Position.ZERO;
                     return appender.fence(context.stripe, fence).map(fence);
                 })
-                .compose(fence -> context.read(appender, lastEntry, fence, found::add))
-                .map(read -> {
+                .compose(fence ->
+                        context.read(appender, lastEntry, fence, found::add).map(fence))
+                .map(fence -> {
+                    long stored = found.stream().mapToLong(Event::ordinal).reduce(memory.lastOrdinal(), Math::max);
+                    given = givenAtOpening.and(stored + 1, fence);
                     lackingSince = isArchived ? -1 : lackingSince;
                     isArchived = false;
                     refusal = null;
@@ -109,6 +119,13 @@ public final class Reconnect {
                     context.loop.counters.stuck.resumed(context.stripe);
                     return found;
                 });
+    }
+
+    /** Reads nothing if the key ends with the last acknowledged entry, unless that is one of the lost. */
+    private Future<LiveLogState> withoutReturned(StripeAppender appender, LiveLogState there) {
+        boolean isCurrent = there.last().equals(context.acknowledged.entry())
+                && !given.isReturned(context.acknowledged.ordinal(), there.last());
+        return isCurrent ? Future.succeededFuture(there) : given.removeReturned(context, appender, there);
     }
 
     /** While no event follows a loss, all that Redis can lack lies below the end of that loss. */

@@ -74,8 +74,7 @@ record StripeEvidence(
     StoredLoss unarchived() {
         boolean isOpen = recorded != null
                 && recorded.through().isAfter(archived.watermark())
-                && (recorded.ordinal() > archived.lastOrdinal()
-                        || archived.open().stream().anyMatch(open -> open.contains(recorded.ordinal())));
+                && !archived.accountsFor(recorded.ordinal());
         return isOpen ? recorded : null;
     }
 }

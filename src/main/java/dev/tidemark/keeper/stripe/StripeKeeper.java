@@ -337,7 +337,7 @@ public final class StripeKeeper extends StripeOwner {
         }
         numbering.open(found);
         memory.open(found);
-        reconnect.opened(found.keyPosition);
+        reconnect.opened(found.keyPosition, found.given());
         queue.opened(found.lastOrdinal);
         become(State.OPEN);
         memory.openWindow();

@@ -27,6 +27,7 @@ import dev.tidemark.stream.Losses;
 import io.vertx.core.Future;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
+import java.util.Collection;
 import java.util.Deque;
 import java.util.Iterator;
 import java.util.List;
@@ -66,6 +67,9 @@ public final class StripeOpening {
     private @Nullable Event last;
     /** True if events may be lost after all others. */
     private boolean lacksEnd;
+
+    /** True if Redis has gone back to before the start, while the last acknowledged entry is in doubt. */
+    private boolean isRedisOlder;
 
     public final ArchivedState.Archived archived;
     /** The newest entries, oldest first, without a hole; all unfolded ones if {@link #windowed}. */
@@ -192,9 +196,15 @@ public final class StripeOpening {
         // Then the key needn't hold it.
         boolean mustBeThere = isLastKnown() || acknowledged.ordinal() > archived.lastOrdinal();
         Witness witness = mustBeThere ? acknowledged.witness() : Witness.NONE;
+        Future<Boolean> wentBack = acknowledged.isCertain()
+                ? Future.succeededFuture(false)
+                : reservation.acknowledged().isRedisOlder();
         return new LastIdRepair(context, appender, mint, reservation.furthestMs(), witness)
                 .startAbove()
+                .compose(there ->
+                        wentBack.onSuccess(older -> isRedisOlder = older).map(there))
                 .compose(this::gather)
+                .compose(this::withoutReturned)
                 .compose(found -> {
                     evidence = found;
                     keyPosition = found.key().state().lastGenerated();
@@ -248,6 +258,51 @@ public final class StripeOpening {
                         .map(ordinal -> evidence(new StripeEvidence.Key(there, ordinal, copied))));
     }
 
+    private Future<StripeEvidence> withoutReturned(StripeEvidence found) {
+        LiveLogState key = found.key().state();
+        return withRepeats(GivenOrdinals.of(archived, context.stream.stripes()), found)
+                .compose(given -> given.isReturned(found.key().newestOrdinal(), key.last())
+                        ? given.removeReturned(context, appender, key).compose(this::gather)
+                        : Future.succeededFuture(found));
+    }
+
+    /** Reads the first entries above W only if the key ends inside the recorded loss. */
+    private Future<GivenOrdinals> withRepeats(GivenOrdinals given, StripeEvidence found) {
+        StoredLoss loss = found.recorded();
+        Position end = found.key().state().last();
+        if (loss == null
+                || !end.isAfter(Position.max(archived.watermark(), loss.from()))
+                || end.isAfter(loss.through())) {
+            return Future.succeededFuture(given);
+        }
+        // After the end of a window, the archive doesn't report which of its ordinals are open.
+        boolean hasWindow = context.stream.settings().acceptanceWindowMs() > 0;
+        return appender.range(context.stripe, archived.watermark(), Position.MAX, StripeContext.PAGE)
+                .map(page -> hasWindow || areInOrder(page.events())
+                        ? given.andRepeats(page.events(), archived, loss)
+                        : given);
+    }
+
+    private static boolean areInOrder(Collection<Event> events) {
+        return events.stream().allMatch(event -> event.id().equals(event.entry()));
+    }
+
+    /** The ordinals that the archive and this opening have given away. */
+    GivenOrdinals given() {
+        // An append of the predecessor may have arrived between the evidence and the fence.
+        Position found = Position.max(
+                evidence == null ? Position.ZERO : evidence.newest(), last == null ? Position.ZERO : last.entry());
+        GivenOrdinals given = GivenOrdinals.of(archived, context.stream.stripes())
+                .and(lastOrdinal + 1, lastPossible)
+                .andNoneBetween(found, lastPossible);
+        long free = losses.freeOrdinal();
+        return free > 0 && free < lastOrdinal && !aroundRecorded.isEmpty()
+                ? given.and(
+                        free,
+                        aroundRecorded.get(aroundRecorded.size() - 1).entry().previous())
+                : given;
+    }
+
     private Future<Long> newestOrdinal() {
         return appender.rangeReverse(context.stripe, Position.MAX, Position.ZERO, 1)
                 .map(page -> page.events().isEmpty() ? 0L : page.events().get(0).ordinal());
@@ -264,7 +319,7 @@ public final class StripeOpening {
                 new Start(
                         EventId.lastBefore(reservation.startMs()),
                         reservation.isAllFolded(),
-                        EventId.lastBefore(suspectedMs)),
+                        EventId.lastBefore(Math.max(suspectedMs, isRedisOlder ? reservation.startMs() : 0))),
                 archived,
                 new Acknowledged(acknowledged.entry(), acknowledged.ordinal(), isLastKnown()),
                 stream.record().loss(index),
@@ -294,8 +349,7 @@ public final class StripeOpening {
         }
         return loadNewest(Position.MAX).compose(whole -> {
             // False if the stream had an acceptance window until shortly before its last process ended.
-            boolean inOrder = newest.stream().allMatch(event -> event.id().equals(event.entry()));
-            if (!inOrder) {
+            if (!areInOrder(newest)) {
                 return loadUnfolded();
             }
             takeNewest(whole);
@@ -340,16 +394,21 @@ public final class StripeOpening {
 
     /**
      * Drops loaded events that don't join the later ones; true if there were any. If Redis came back with less than was folded, its entries
-     * at or below W end somewhere before W. Memory must not join those to later events.
+     * at or below W end somewhere before W. Memory must not join those to later events. Entries from before a loss may have returned
+     * with ordinals that the archive has for other events.
      */
     private boolean dropWhatTheArchiveContinues() {
         long next = archived.lastOrdinal();
+        StoredLoss loss = evidence == null ? null : evidence.recorded();
         int joined = newest.size();
         Iterator<Event> falling = newest.descendingIterator();
         while (falling.hasNext()) {
             Event event = falling.next();
             if (!event.id().isAfter(archived.watermark())) {
-                if (event.ordinal() != next) {
+                if (event.ordinal() != next
+                        || (loss != null
+                                && loss.ordinal() <= event.ordinal()
+                                && !event.id().isAfter(loss.through()))) {
                     break;
                 }
                 next--;
@@ -376,6 +435,8 @@ public final class StripeOpening {
         windowed = true;
         last = newest.peekLast();
         newest.forEach(event -> lastOrdinal = Math.max(lastOrdinal, event.ordinal()));
+        // A lost event that has returned at or below W can't be archived, so it still counts as missing.
+        newest.removeIf(event -> !event.id().isAfter(archived.watermark()) && !archived.accountsFor(event.ordinal()));
         decide(archived.openAfter());
         newest.removeIf(event -> !event.id().isAfter(archived.watermark()));
     }
