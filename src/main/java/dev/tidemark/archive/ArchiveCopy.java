@@ -313,6 +313,19 @@ public final class ArchiveCopy {
         return before.events;
     }
 
+    /** See {@link ArchiveReader#lostBefore}, from a part that has the first event above the position. */
+    public static long lostBefore(Position after, byte[] part) {
+        ArchiveTotals before = new ArchiveTotals();
+        Excerpt excerpt = new Excerpt();
+        for (int at = CopiedPages.load(excerpt, part, 0); at >= 0; at = CopiedPages.load(excerpt, part, at)) {
+            if (excerpt.hasEvents() && excerpt.compareKey(after) > 0) {
+                return before.sum(StripeCount::lost);
+            }
+            before.read(excerpt, 0);
+        }
+        return -1;
+    }
+
     /** Number of events that an archive had recorded as lost, from its {@link #end}. */
     public static long lost(String end) {
         ArchiveTotals totals = CleanClose.parse(end);

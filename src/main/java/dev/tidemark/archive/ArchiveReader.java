@@ -129,6 +129,11 @@ public interface ArchiveReader {
         return ArchiveCopy.eventsThrough(event, copy(event.previous()).next(1).excerpts());
     }
 
+    /** The number of events that are recorded as lost before the first event above a position; negative if that can't be read. Blocks. */
+    default long lostBefore(Position after) {
+        return ArchiveCopy.lostBefore(after, copy(after).next(1).excerpts());
+    }
+
     /** The same as {@link #copiedSegment}, with each event of a block as an excerpt of its own. */
     default @Nullable Supplier<byte[]> copiedPlainSegment(Position after) {
         return null;

@@ -9,6 +9,7 @@ import dev.tidemark.event.id.OrdinalSet;
 import dev.tidemark.event.id.Position;
 import dev.tidemark.event.id.StripeId;
 import dev.tidemark.keeper.SealedChunks;
+import dev.tidemark.livelog.LiveLogPage;
 import dev.tidemark.livelog.LiveLogReader;
 import dev.tidemark.livelog.LiveLogTrimmer;
 import dev.tidemark.runtime.Clock;
@@ -16,6 +17,7 @@ import dev.tidemark.stream.LiveStream;
 import dev.tidemark.stream.Loss;
 import dev.tidemark.stream.SafeMark;
 import dev.tidemark.stream.StreamSnapshot;
+import dev.tidemark.stream.StripeSnapshot;
 import io.vertx.core.Future;
 import java.util.ArrayList;
 import java.util.List;
@@ -159,7 +161,13 @@ class FoldCycle {
                 return fold.isRefolding() ? endSearch(fold) : Future.succeededFuture(false);
             }
             SliceCheck check = new SliceCheck(fold, slices, List.of());
-            return check.hasLost() ? secondLook(fold, slices) : write(fold, slices, check);
+            if (check.hasLost()) {
+                return secondLook(fold, slices);
+            }
+            // A stripe whose events have left memory may have lost its next ones.
+            boolean mayPassHole =
+                    fold.stream.stripes() > 1 && !fold.stream.snapshot().covers(fold.archive.readableThrough());
+            return mayPassHole ? lookAhead(fold, slices) : write(fold, slices, check);
         });
     }
 
@@ -256,29 +264,38 @@ class FoldCycle {
         return fromRedis(fold, last).compose(again -> {
             boolean fuller =
                     Slice.count(again) > Slice.count(slices) && !new SliceCheck(fold, again, List.of()).hasLost();
-            List<Slice> best = fuller ? again : slices;
-            return refusedBehind(fold, best.get(best.size() - 1).last())
-                    .map(refused -> new SliceCheck(fold, best, refused))
-                    .compose(check -> report(fold, check.forOwners()).compose(reported -> write(fold, best, check)));
+            return lookAhead(fold, fuller ? again : slices);
         });
     }
 
-    /** Ordinals of refused appends that later events carry, by stripe. */
-    private Future<List<OrdinalSet>> refusedBehind(StreamFold fold, Position last) {
-        List<Future<OrdinalSet>> refused = new ArrayList<>();
-        for (int s = 0; s < fold.stream.stripes(); s++) {
-            OrdinalSet known = new OrdinalSet();
-            for (Slice slice : fold.stream.snapshot(s).aboveAll(last)) {
-                known.addAll(slice.chunk().voided(slice.from()));
-            }
-            refused.add(reader.range(fold.stream.stripe(s), last, Position.MAX, LOOK_AHEAD)
-                    .map(page -> {
-                        page.events().forEach(event -> known.addAll(event.voided()));
-                        return known;
-                    }));
+    /** Reads the entries after a slice, reports the holes that they show, and writes the slice. Later events carry refused ordinals. */
+    private Future<Boolean> lookAhead(StreamFold fold, List<Slice> slices) {
+        Position last = slices.get(slices.size() - 1).last();
+        List<StripeSnapshot> memory = fold.stream.snapshot().stripes();
+        List<Future<LiveLogPage>> pages = new ArrayList<>();
+        for (int s = 0; s < memory.size(); s++) {
+            pages.add(reader.range(fold.stream.stripe(s), last, Position.MAX, LOOK_AHEAD));
         }
-        return Future.join(refused)
-                .map(all -> refused.stream().map(Future::result).toList());
+        return Future.join(pages).compose(read -> {
+            List<OrdinalSet> refused = new ArrayList<>();
+            for (int s = 0; s < memory.size(); s++) {
+                OrdinalSet carried = new OrdinalSet();
+                memory.get(s)
+                        .aboveAll(last)
+                        .forEach(event -> carried.addAll(event.chunk().voided(event.from())));
+                pages.get(s).result().events().forEach(event -> carried.addAll(event.voided()));
+                refused.add(carried);
+            }
+            SliceCheck check = new SliceCheck(fold, slices, refused);
+            List<Loss> found = new ArrayList<>(check.lostWithFiles());
+            for (int s = 0; s < memory.size(); s++) {
+                if (memory.size() > 1 && !memory.get(s).hasWindow()) {
+                    found.addAll(check.holesAhead(
+                            s, memory.get(s), pages.get(s).result().events()));
+                }
+            }
+            return report(fold, found).compose(reported -> write(fold, slices, new SliceCheck(fold, slices, refused)));
+        });
     }
 
     // ---- steps 3 to 6 ----

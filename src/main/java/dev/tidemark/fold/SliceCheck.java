@@ -1,5 +1,6 @@
 package dev.tidemark.fold;
 
+import dev.tidemark.event.Event;
 import dev.tidemark.event.EventExtras;
 import dev.tidemark.event.chunk.Chunk;
 import dev.tidemark.event.chunk.Slice;
@@ -11,6 +12,7 @@ import dev.tidemark.stream.StripeSnapshot;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
+import java.util.stream.IntStream;
 
 /**
  * Step 2 of a fold. Checks that ids rise and lie above W. Also checks that each ordinal that should be archived with the slice is accounted
@@ -79,9 +81,38 @@ final class SliceCheck {
     }
 
     /** The holes that lost files have left. Any other lies below memory, where each reader meets its missing ordinals or its record. */
-    List<Loss> forOwners() {
+    List<Loss> lostWithFiles() {
         return missing.stream()
                 .filter(loss -> fold.isRefolding() && loss.kind() == Loss.Kind.HOLE)
+                .toList();
+    }
+
+    /**
+     * The holes between a stripe's last event in the slice and its next one. Events of other stripes move W into such a hole, before the
+     * archive has its record.
+     *
+     * @param memory from before {@code ahead} was read
+     * @param ahead the stripe's entries above the slice
+     */
+    List<Loss> holesAhead(int stripe, StripeSnapshot memory, List<Event> ahead) {
+        boolean isInMemory = ahead.isEmpty() || ahead.get(0).id().isAfter(memory.floor());
+        long lastOrdinal = isInMemory ? memory.floorOrdinal() : ahead.get(0).ordinal() - 1;
+        Position through = isInMemory ? memory.floor() : ahead.get(0).id().previous();
+        Position from = slices.stream()
+                .flatMap(slice -> IntStream.range(slice.from(), slice.to())
+                        .filter(i -> slice.chunk().stripe(i) == stripe)
+                        .mapToObj(slice.chunk()::position))
+                .reduce(fold.lastArchived.get(stripe), Position::max);
+        OrdinalSet explained = accounted.get(stripe).copy();
+        explained.addAll(refused.get(stripe).ranges());
+        return explained.missingThrough(lastOrdinal).stream()
+                .filter(hole -> {
+                    Loss known = memory.losses().withAnyOf(hole);
+                    return through.isAfter(from)
+                            && (known == null || known.from().isAfter(from))
+                            && hole.first() != memory.losses().freeOrdinal();
+                })
+                .map(hole -> new Loss(stripe, from, through, hole, Loss.Kind.HOLE))
                 .toList();
     }
 

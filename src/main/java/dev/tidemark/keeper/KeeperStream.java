@@ -446,6 +446,19 @@ public final class KeeperStream implements LiveStream {
     }
 
     @Override
+    public Losses recordedAbove(Position watermark) {
+        return new Losses(record().losses().stream()
+                .filter(loss -> loss.through().isAfter(watermark))
+                .map(loss -> new Loss(
+                        loss.stripe(),
+                        loss.from(),
+                        loss.through(),
+                        new OrdinalRange(1, loss.ordinal()),
+                        Loss.Kind.HOLE))
+                .toList());
+    }
+
+    @Override
     public boolean hasUnstoredLoss() {
         StreamSnapshot now = snapshot();
         return now.endsWithLoss()

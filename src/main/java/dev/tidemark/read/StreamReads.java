@@ -20,6 +20,7 @@ import dev.tidemark.read.merge.IdleTail;
 import dev.tidemark.read.merge.LengthRead;
 import dev.tidemark.read.merge.LiveTail;
 import dev.tidemark.read.merge.MergedTail;
+import dev.tidemark.read.merge.OverhangingLosses;
 import dev.tidemark.read.merge.RangeRead;
 import dev.tidemark.read.merge.ReadRange;
 import dev.tidemark.read.merge.SeamRead;
@@ -62,6 +63,7 @@ public final class StreamReads implements Reads, Audits.Port {
     private final SeamRead seams;
     private final LiveTail liveTail;
     private final StreamFeeds feeds;
+    private final OverhangingLosses.Indexes lossIndexes = new OverhangingLosses.Indexes();
 
     /**
      * The ports of reading.
@@ -515,7 +517,7 @@ public final class StreamReads implements Reads, Audits.Port {
         StreamSource source =
                 new StreamSource(stream, ports.archives().apply(stream), ports.liveLog(), workers, ports.farWorkers());
         source.drawOn(memory);
-        source.keepWith(ports.tails(), liveTail);
+        source.keepWith(ports.tails(), liveTail, lossIndexes);
         return source;
     }
 }

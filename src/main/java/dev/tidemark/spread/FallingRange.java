@@ -47,6 +47,9 @@ final class FallingRange implements Reads.Scan {
         final Deque<Gap> gaps = new ArrayDeque<>();
         Position through;
         boolean atEnd;
+        /** The last gap. Each further page that begins inside it has its rest again. */
+        @Nullable
+        Gap reported;
 
         Part(Position after, Position through) {
             this.through = through;
@@ -139,7 +142,10 @@ final class FallingRange implements Reads.Scan {
                 for (Gap gap : page.gaps().stream()
                         .sorted(Comparator.comparing(Gap::to).reversed())
                         .toList()) {
-                    part.gaps.add(gap.of(member));
+                    if (part.reported == null || !part.reported.contains(gap)) {
+                        part.gaps.add(gap.of(member));
+                        part.reported = gap;
+                    }
                 }
                 part.through = page.cursor().position().previous();
                 part.atEnd = page.bounded() || !part.through.isAfter(after.position());

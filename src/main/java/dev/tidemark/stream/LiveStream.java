@@ -65,6 +65,11 @@ public interface LiveStream {
         return List.of();
     }
 
+    /** The losses in the stream's record that end above a position. */
+    default Losses recordedAbove(Position watermark) {
+        return Losses.NONE;
+    }
+
     /** The place of this stream in a spread stream; null if it is a whole one. */
     default @Nullable Membership membership() {
         return null;

@@ -26,6 +26,7 @@ import dev.tidemark.event.id.Generation;
 import dev.tidemark.event.id.OrdinalRange;
 import dev.tidemark.event.id.Position;
 import dev.tidemark.support.Seed;
+import java.lang.reflect.Proxy;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -358,6 +359,47 @@ public abstract class ArchiveContract {
             assertEquals(Position.ZERO, each.entryOf(0, 1, at(2, 0)));
             assertEquals(Map.of(), each.ordinalsAbove(at(21, 0)));
         }
+    }
+
+    @Test
+    void theIndexOfLossesReadsOnlyThePagesAroundThem() {
+        ArchiveAppender archive = create();
+        int count = 60_000;
+        for (int first = 0; first < count; first += 2_000) {
+            if (first == 50_000) {
+                archive.appendMissing(
+                        0,
+                        new OrdinalRange(50_001, 50_001),
+                        true,
+                        at(100, 0),
+                        at(first, 0).previous());
+            }
+            long skipped = first < 50_000 ? 1 : 2;
+            archive.append(slices(LongStream.range(first, first + 2_000)
+                    .mapToObj(ms -> event(at(ms, 0), ms + skipped))
+                    .toArray(Event[]::new)));
+            archive.force();
+            archive.publish(at(first + 1_999, 0));
+        }
+        assertEquals(0, archive.lostBefore(at(49_998, 0)));
+        assertEquals(1, archive.lostBefore(at(49_999, 0)));
+        int[] pages = {0};
+        ArchiveReader counting = (ArchiveReader) Proxy.newProxyInstance(
+                getClass().getClassLoader(), new Class<?>[] {ArchiveReader.class}, (proxy, method, arguments) -> {
+                    pages[0] += method.getName().equals("read") ? 1 : 0;
+                    return method.invoke(archive, arguments);
+                });
+        LossIndex index = null;
+        for (Position end : List.of(at(8_000, 0), at(101, 0), at(100, 0))) {
+            pages[0] = 0;
+            index = LossIndex.above(end, index);
+            while (index.through().isBefore(archive.watermark())) {
+                index = index.grown(counting, archive.watermark());
+            }
+            assertTrue(pages[0] <= 3, pages[0] + " pages were read");
+            assertEquals(end.equals(at(100, 0)) ? 0 : 1, index.across(end).size());
+        }
+        assertEquals(List.of(), index.across(at(56_000, 0)));
     }
 
     @Test

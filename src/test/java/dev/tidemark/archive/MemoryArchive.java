@@ -920,6 +920,18 @@ public final class MemoryArchive implements ArchiveAppender {
     }
 
     @Override
+    public synchronized long lostBefore(Position after) {
+        long lost = prunedCounts.values().stream().mapToLong(StripeCount::lost).sum();
+        for (Item item : items.subList(0, published)) {
+            if (item.event != null && item.event.id().isAfter(after)) {
+                return lost;
+            }
+            lost += item.missing != null && item.missing.lost ? item.missing.ordinals.lostEvents() : 0;
+        }
+        return -1;
+    }
+
+    @Override
     public ArchiveCopy copy(Position after) {
         throw new UnsupportedOperationException("it has no files");
     }

@@ -713,6 +713,11 @@ public final class World implements LiveStream, Workers, EventLoop, Clock, Strea
         }
 
         @Override
+        public long lostBefore(Position after) {
+            return -1;
+        }
+
+        @Override
         public dev.tidemark.archive.ArchiveCopy copy(Position after) {
             throw new UnsupportedOperationException("it has no files");
         }

@@ -15,6 +15,7 @@ import dev.tidemark.read.TailAnswer;
 import dev.tidemark.read.View;
 import dev.tidemark.search.Search;
 import dev.tidemark.search.SearchFigures;
+import dev.tidemark.simulation.machine.Dice;
 import dev.tidemark.simulation.machine.World;
 import io.vertx.core.Context;
 import io.vertx.core.Future;
@@ -40,26 +41,39 @@ record Readers(World world, Site site) {
         Position after = known.isEmpty() || world.oneIn(2) ? Position.ZERO : world.oneOf(known);
         // A provisional event may lie above the frontier.
         after = stream.kind.arrivesInOrder() ? after : Position.min(after, stream.settled);
-        var unused = read(stream, after, world.oneIn(4), world.oneIn(2) ? View.LIVE : View.SEALED, world.oneIn(4));
+        // The end is the millisecond of a known event, which may be lost.
+        Dice dice = world.dice("end of a range at " + world.time.elapsedMs());
+        Position through = known.isEmpty() || !dice.oneIn(3)
+                ? Position.MAX
+                : Position.before(Math.max(after.ms(), dice.oneOf(known).ms()) + 1);
+        var unused =
+                read(stream, after, through, world.oneIn(4), world.oneIn(2) ? View.LIVE : View.SEALED, world.oneIn(4));
     }
 
     /** Gives true if the read was complete. */
     Future<Boolean> read(History stream, Position after, boolean descending, View view, boolean filters) {
+        return read(stream, after, Position.MAX, descending, view, filters);
+    }
+
+    /** @param through the last position of a millisecond, or {@link Position#MAX} */
+    private Future<Boolean> read(
+            History stream, Position after, Position through, boolean descending, View view, boolean filters) {
+        boolean hasEnd = !through.equals(Position.MAX);
         NavigableSet<Position> due =
-                new TreeSet<>(stream.events.tailMap(after, false).keySet());
+                new TreeSet<>(stream.events.subMap(after, false, through, true).keySet());
         due.removeIf(id -> filters && !stream.events.get(id).matches());
         boolean fromStart = after.equals(Position.ZERO);
         ReadRequest request = new ReadRequest(
                 fromStart ? null : new Cursor(stream.id.generation(), after).toString(),
                 null,
                 null,
-                null,
+                hasEnd ? through.ms() + 1 : null,
                 Long.MAX_VALUE,
                 descending,
                 view,
                 true);
-        String what = "read " + stream.id + " after " + after + " " + view + (descending ? " descending" : "")
-                + (filters ? " filtered" : "");
+        String what = "read " + stream.id + " after " + after + (hasEnd ? " through " + through : "") + " " + view
+                + (descending ? " descending" : "") + (filters ? " filtered" : "");
         Pages got = new Pages();
         long losses = stream.gapEnds.losses.getAsLong();
         return site.send(
@@ -71,10 +85,7 @@ record Readers(World world, Site site) {
                                                         .scan(
                                                                 stream.kind.stream,
                                                                 new PositionRange(
-                                                                        after,
-                                                                        Position.MAX,
-                                                                        Long.MAX_VALUE,
-                                                                        descending))
+                                                                        after, through, Long.MAX_VALUE, descending))
                                                 : backend.reads().scan(stream.kind.stream, request))
                                 .compose(scan -> pull(stream, scan, descending, got)))
                 .map(end -> {
@@ -89,6 +100,7 @@ record Readers(World world, Site site) {
                                 what,
                                 got.ids);
                         world.check(seen.floor(after) == null, "%s begins too early", what);
+                        world.check(seen.higher(through) == null, "%s ends too late", what);
                         world.check(
                                 !filters
                                         || seen.stream()
@@ -105,7 +117,7 @@ record Readers(World world, Site site) {
                         if (isFinal && fromStart && !filters) {
                             stream.settled = Position.max(stream.settled, last);
                         }
-                        if (fromStart && !descending && hasFixedGaps(stream)) {
+                        if (fromStart && !hasEnd && !descending && hasFixedGaps(stream)) {
                             stream.gapEnds.see(got.gaps, losses);
                         }
                         world.count(filters ? "filtered reads" : "reads");

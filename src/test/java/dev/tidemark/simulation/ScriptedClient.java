@@ -199,10 +199,14 @@ class ScriptedClient {
     }
 
     Read read(String stream, boolean descending) {
+        return read(stream, new ReadRequest(null, null, null, null, Long.MAX_VALUE, descending, View.LIVE, true));
+    }
+
+    Read read(String stream, ReadRequest request) {
         Read read = new Read(new TreeMap<>(), new ArrayList<>());
-        ReadRequest all = new ReadRequest(null, null, null, null, Long.MAX_VALUE, descending, View.LIVE, true);
-        return call(backend ->
-                backend.reads().scan(new StreamName(stream), all).compose(scan -> pull(scan, descending, read)));
+        return call(backend -> backend.reads()
+                .scan(new StreamName(stream), request)
+                .compose(scan -> pull(scan, request.descending(), read)));
     }
 
     private Future<Read> pull(Reads.Scan scan, boolean descending, Read read) {

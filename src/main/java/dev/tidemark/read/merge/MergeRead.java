@@ -124,6 +124,11 @@ public final class MergeRead implements PagedRead {
             Position end = Position.min(through, snapshot.end());
             // The range may end within a loss.
             page.announce(followTo(snapshot, end));
+        } else {
+            for (Gap gap : source.gaps(given, through)) {
+                page.announce(gap);
+                given = gap.to();
+            }
         }
         return page.rising(MergePage.End.REACHED);
     }

@@ -4,6 +4,7 @@ import com.google.errorprone.annotations.CanIgnoreReturnValue;
 import dev.tidemark.archive.ArchiveException;
 import dev.tidemark.archive.ArchivePage;
 import dev.tidemark.archive.ArchiveReader;
+import dev.tidemark.archive.LossIndex;
 import dev.tidemark.event.Erasure;
 import dev.tidemark.event.chunk.Slice;
 import dev.tidemark.event.filter.Filter;
@@ -58,6 +59,7 @@ public class StreamSource {
     private @Nullable Sieve sieve;
     private @Nullable StripeTails keepers;
     private @Nullable LiveTail liveTail;
+    private OverhangingLosses.@Nullable Indexes indexes;
     private boolean catchingUp;
     private ClientMemory memory = UNLIMITED;
     /** The room of a read that collects events; null for one that passes each page on. */
@@ -94,10 +96,15 @@ public class StreamSource {
         memory = budget;
     }
 
-    /** Lets memory keep what is read below it, and lets short tails use the live log. */
-    public void keepWith(StripeTails tails, LiveTail live) {
+    /** Lets memory keep what is read below it, lets short tails use the live log, and lets ranges share what they find of losses. */
+    public void keepWith(StripeTails tails, LiveTail live, OverhangingLosses.Indexes shared) {
+        indexes = shared;
         keepers = tails;
         liveTail = live;
+    }
+
+    OverhangingLosses.Indexes indexes() {
+        return indexes == null ? new OverhangingLosses.Indexes() : indexes;
     }
 
     /** See {@link StripeTails#found}. */
@@ -228,9 +235,12 @@ public class StreamSource {
         return gaps(after, through, List.of());
     }
 
-    /** See {@link Losses#between(Position, Position, List)}. */
+    /** See {@link Losses#between(Position, Position, List)}. Until the stream is open, its record has the losses in which the archive ends. */
     List<Gap> gaps(Position after, Position through, List<Gap> archived) {
-        return snapshot().losses().between(after, through, archived);
+        StreamSnapshot now = snapshot();
+        return now.isOpen() || stream.settings().arrivesInOrder()
+                ? now.losses().between(after, through, archived)
+                : stream.recordedAbove(watermark()).between(after, Position.min(through, watermark()), archived);
     }
 
     public Cursor cursor(Position position) {
@@ -378,7 +388,12 @@ public class StreamSource {
                 () -> archive.readReverse(before, from, eventsMax, toInt(bytesMax), sieve));
     }
 
-    private Future<ArchivePage> page(boolean far, long bytes, Callable<ArchivePage> read) {
+    /** Runs work that reads one page of a {@link LossIndex} above a position. */
+    <T> Future<T> onIndexPage(Position after, Callable<T> read) {
+        return page(archive.isFar(after), memory.eventsBytes(LossIndex.PAGE_EVENTS, LossIndex.PAGE_BYTES), read);
+    }
+
+    private <T> Future<T> page(boolean far, long bytes, Callable<T> read) {
         if (far && farWorkers.onlyWaits()) {
             return on(true, read);
         }

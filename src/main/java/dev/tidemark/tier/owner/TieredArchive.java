@@ -349,13 +349,29 @@ final class TieredArchive implements ArchiveReader {
         if (segmentAfter(event.previous()) == null) {
             return local.eventsThrough(event);
         }
-        SegmentBlocks blocks = new SegmentBlocks(index.of(stream).segments(), cache);
-        CopiedBlocks.Place place = blocks.placeAfter(event.previous());
-        byte[] part = place == null ? null : blocks.read(place);
+        byte[] part = blockAfter(event.previous());
         if (part == null) {
             throw new ArchiveException(ArchiveException.Kind.DAMAGED, "the tier's copy of " + event + " is damaged");
         }
         return ArchiveCopy.eventsThrough(event, part);
+    }
+
+    @Override
+    public long lostBefore(Position after) {
+        return read(begin -> {
+            if (segmentAfter(after) == null) {
+                return local.lostBefore(after);
+            }
+            byte[] part = blockAfter(after);
+            return part == null ? -1 : ArchiveCopy.lostBefore(after, part);
+        });
+    }
+
+    /** The block of the copy that has the first event above a position; null if that is damaged. */
+    private byte @Nullable [] blockAfter(Position after) {
+        SegmentBlocks blocks = new SegmentBlocks(index.of(stream).segments(), cache);
+        CopiedBlocks.Place place = blocks.placeAfter(after);
+        return place == null ? null : blocks.read(place);
     }
 
     @Override

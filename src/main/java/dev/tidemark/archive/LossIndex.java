@@ -1,0 +1,87 @@
+package dev.tidemark.archive;
+
+import dev.tidemark.event.chunk.Chunk;
+import dev.tidemark.event.id.Gap;
+import dev.tidemark.event.id.Position;
+import java.util.ArrayList;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The pages of an archive that have records of lost events. A record stands at the end of its gap, any number of events after the
+ * beginning. The index grows page by page, and skips the parts in which the archive's totals count no loss. Immutable.
+ *
+ * @param after the index begins above this position
+ * @param through the index is complete up to here
+ * @param later an index of a later part, which this one joins when it gets there
+ */
+public record LossIndex(
+        Position after,
+        Position through,
+        List<Page> pages,
+        @Nullable LossIndex later) {
+    public static final int PAGE_EVENTS = 5_000;
+    public static final int PAGE_BYTES = 2 << 20;
+
+    /** A range that fits into one page, and the lowest beginning of its gaps. */
+    public record Page(Position after, Position through, Position lowest) {}
+
+    /** An index that begins at or below a position, and uses what {@code known} has. */
+    public static LossIndex above(Position position, @Nullable LossIndex known) {
+        return known == null || position.isBefore(known.after)
+                ? new LossIndex(position, position, List.of(), known)
+                : known;
+    }
+
+    /** The index after one more page, at most up to {@code watermark}. Blocks. */
+    public LossIndex grown(ArchiveReader archive, Position watermark) {
+        Position end = later == null ? watermark : later.after;
+        ArchivePage page = archive.read(through, end, PAGE_EVENTS, PAGE_BYTES);
+        // A page without events may end early where the archive's part in the tier ends.
+        Position last = !page.more()
+                ? end
+                : page.events().count() > 0
+                        ? page.events().last()
+                        : page.gaps().stream().map(Gap::to).reduce(through.next(), Position::max);
+        List<Page> all = new ArrayList<>(pages);
+        page.gaps().stream()
+                .filter(gap -> gap.reason() == Gap.Reason.LOST)
+                .reduce(Gap::and)
+                .ifPresent(lost -> all.add(new Page(through, Position.max(last, lost.to()), lost.from())));
+        Position reached =
+                page.more() && page.events().count() > 0 ? beforeNextLoss(archive, page.events(), end) : last;
+        if (later == null || reached.isBefore(end)) {
+            return new LossIndex(after, reached, all, later);
+        }
+        all.addAll(later.pages);
+        return new LossIndex(after, later.through, all, later.later);
+    }
+
+    /** Goes on from a page's end as long as the count of lost events stays. The steps double, and then halve down to the page's time. */
+    private static Position beforeNextLoss(ArchiveReader archive, Chunk events, Position end) {
+        Position last = events.last();
+        long lost = archive.lostBefore(last.previous());
+        if (lost == archive.count().lost()) {
+            return end;
+        }
+        Position reached = last;
+        long pageMs = Math.max(1, last.ms() - events.first().ms());
+        for (long stepMs = pageMs; lost >= 0 && stepMs >= pageMs; ) {
+            Position next = end.ms() - reached.ms() > stepMs ? new Position(reached.ms() + stepMs, 0) : null;
+            if (next != null && archive.lostBefore(next) == lost) {
+                reached = next;
+                stepMs *= 2;
+            } else {
+                stepMs /= 2;
+            }
+        }
+        return reached;
+    }
+
+    /** The pages whose gaps may begin below a position and end above it. */
+    public List<Page> across(Position position) {
+        return pages.stream()
+                .filter(page -> page.lowest.isBefore(position) && page.through.isAfter(position))
+                .toList();
+    }
+}
