@@ -56,6 +56,11 @@ public final class HostedShard {
         return takeOver.waitsForTier();
     }
 
+    /** See {@link ShardHost#isFenced}. */
+    boolean isFenced() {
+        return shard().isFenced() || takeOver.isOnLeftRun();
+    }
+
     /** See {@link ShardHost#start}. */
     public Future<Void> start(boolean doubted, FormatGate formats) {
         return steps.start(() -> lock().compose(data -> takeOver.open(data, doubted, formats))

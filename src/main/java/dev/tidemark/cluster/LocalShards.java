@@ -364,7 +364,7 @@ public final class LocalShards implements ShardHost {
 
     @Override
     public boolean isFenced(int number) {
-        return server(number).shard().isFenced();
+        return server(number).isFenced();
     }
 
     @Override

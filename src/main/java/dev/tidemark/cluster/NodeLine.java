@@ -169,7 +169,7 @@ record NodeLine(
             return "";
         }
         return isServed
-                ? "object storage, to rule out another owner after a change of Redis"
+                ? "object storage, to rule out another owner after a change of Redis or of its replicas"
                 : "object storage, which must have the claim of the next owner";
     }
 

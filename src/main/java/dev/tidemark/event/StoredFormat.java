@@ -58,11 +58,14 @@ public final class StoredFormat {
     /** The format that brought groups with {@code due_at}, {@code delay} or {@code max_waiting}. */
     public static final int WAITING_JOBS = 10;
 
+    /** The format that brought the copies of a shard's reservation of ids in the tier. */
+    public static final int TERMS = 11;
+
     private StoredFormat() {}
 
     /** The newest format that this version reads. It rises with each number that is given above. */
     public static int newest() {
-        return COLLECTIONS;
+        return TERMS;
     }
 
     /** The oldest format whose servers know a setting. */

@@ -14,6 +14,7 @@ import io.vertx.core.Promise;
 import java.util.Collection;
 import java.util.HashMap;
 import java.util.Map;
+import java.util.Objects;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLong;
 
@@ -34,7 +35,7 @@ public final class IdReservation {
     /** Step of H while ids are ahead of the clock. Less than a start takes, so that restarts don't drive ids further ahead. */
     private static final long STEP_MS = 50;
     /** No id is further ahead of a right clock. That bounds the lost ids if H is lost too. */
-    static final long LEAD_MS_MAX = AHEAD_MS + LOW_MS + 1_000;
+    public static final long LEAD_MS_MAX = AHEAD_MS + LOW_MS + 1_000;
     /** Largest distance between H and a right clock, except after a large burst. Smaller steps of the clock are followed at once. */
     private static final long AHEAD_MS_MAX = 15_000;
 
@@ -57,6 +58,7 @@ public final class IdReservation {
     private final AtomicLong usedMs = new AtomicLong();
     private final Promise<Void> tried = Promise.promise();
     private volatile long highMs;
+    private volatile String trouble = "";
     /** Latest time at which a frontier of this process began. Guarded by {@link #raising}. */
     private volatile long frontiersMs;
 
@@ -259,9 +261,18 @@ public final class IdReservation {
 
     /** Moves H above {@code ms} early enough, so that appends needn't wait. */
     public void ensure(long ms) {
-        if (highMs - ms < LOW_MS && highMs - ms < stepMs(highMs, clock.wallMs()) / 2) {
+        if (highMs - ms < LOW_MS && highMs - ms < stepMs(highMs, stepsFromMs()) / 2) {
             raise(ms);
         }
+    }
+
+    private long stepsFromMs() {
+        return clock.wallMs() - store.clockLeadMs();
+    }
+
+    /** The failure of the last attempt to move H, for people; empty if that succeeded. */
+    public String trouble() {
+        return trouble;
     }
 
     /** Notes that ids up to {@code ms} were handed out. */
@@ -288,11 +299,15 @@ public final class IdReservation {
         // H also lies above earlier frontiers: after a kill, frontiers begin at H.
         frontiersMs = Math.max(frontiersMs, Math.max(startMs, stop.highestMs(clock.wallMs())));
         long fromMs = Math.max(Math.max(ms, highMs), frontiersMs);
-        long target = fromMs + stepMs(fromMs, clock.wallMs());
+        long target = fromMs + stepMs(fromMs, stepsFromMs());
         store.store(target, frontiersMs).onComplete(stored -> {
             if (stored.succeeded()) {
                 highMs = Math.max(highMs, target);
             }
+            trouble = stored.succeeded()
+                    ? ""
+                    : "no ids can be reserved: "
+                            + Objects.requireNonNullElseGet(stored.cause().getMessage(), stored.cause()::toString);
             raising.set(false);
             tried.tryComplete();
         });
@@ -307,5 +322,10 @@ public final class IdReservation {
          * @param startMs latest time at which ids and frontiers of this process begin
          */
         Future<Void> store(long highMs, long startMs);
+
+        /** Time by which our clock is ahead of the one that bounds a loss. H moves in smaller steps then. */
+        default long clockLeadMs() {
+            return 0;
+        }
     }
 }

@@ -73,6 +73,9 @@ public interface LiveLog extends LiveLogReader, LiveLogTrimmer, LiveLogAdmin, St
     /** The facts about Redis's memory now; the others are unknown. */
     Future<RedisFacts> memory();
 
+    /** The time of Redis's clock, Unix milliseconds. */
+    Future<Long> timeMs();
+
     /** The replicas that must have an event before it is acknowledged. */
     Replicas replicas();
 
@@ -128,6 +131,14 @@ public interface LiveLog extends LiveLogReader, LiveLogTrimmer, LiveLogAdmin, St
 
     /** As {@link #reserve}, but only replaces a text. Does nothing if Redis has none. */
     Future<Void> renewReservation(String text);
+
+    /**
+     * Writes the same text whether replicas are missing or not, and then counts them.
+     *
+     * @param mayCreate true for {@link #reserve}, false for {@link #renewReservation}
+     * @return true if all replicas have the text
+     */
+    Future<Boolean> reserveAndCount(String text, boolean mayCreate);
 
     /** The text of {@link #reserve}; empty if there is none. */
     Future<String> reserved();

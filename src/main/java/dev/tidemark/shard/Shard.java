@@ -329,7 +329,7 @@ public final class Shard {
             beginErasing();
         }
         storage.beginWork(audits);
-        ids.beginWork(work);
+        ids.beginWork(work, this::isCutOff);
         work.every(options.keeperLimits().idleMs(), "unused groups stay in memory", () -> work.onWorker(groups::rest));
         if (options.shards() == 1) {
             collections.begin(interim().isPresent());
@@ -385,8 +385,12 @@ public final class Shard {
                 .mapEmpty();
     }
 
+    private boolean isCutOff() {
+        return streams.view().stream().anyMatch(KeeperStream::isCutOff);
+    }
+
     private Future<Void> resumed(long withinMs) {
-        if (streams.view().stream().noneMatch(KeeperStream::isCutOff)) {
+        if (!isCutOff()) {
             return Future.succeededFuture();
         }
         return withinMs <= 0

@@ -23,6 +23,7 @@ import io.vertx.core.Vertx;
 import java.util.Collection;
 import java.util.Optional;
 import java.util.concurrent.Executors;
+import java.util.function.BooleanSupplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -48,12 +49,12 @@ public final class ShardIds {
             return Future.succeededFuture();
         }
 
-        /** Writes a reservation to the Redis of a cluster's shard, unless a missing one must go on showing that Redis has lost everything. */
+        /** Writes the last reservation to the Redis of a cluster's shard, unless a missing one must go on showing that Redis has lost everything. */
         default Future<Void> tellRedis(String reservation) {
             return Future.succeededFuture();
         }
 
-        /** Lets {@link #tellRedis} replace a lost reservation. */
+        /** Lets the next reservation replace a lost one. */
         default void allowNewReservation() {}
 
         /**
@@ -65,6 +66,18 @@ public final class ShardIds {
         default Future<?> fenceUploads(boolean suspectsLoss) {
             return Future.succeededFuture();
         }
+
+        /** See {@link IdReservation.Store#clockLeadMs}. */
+        default long clockLeadMs() {
+            return 0;
+        }
+
+        /**
+         * Called once the shard serves.
+         *
+         * @param isCutOff true while a stripe hasn't been fenced since its connection broke
+         */
+        default void beginWork(BackgroundWork work, IdReservation ids, BooleanSupplier isCutOff) {}
 
         /** The ids and frontiers for the owner that follows a stop in order. */
         IdReservation.Stop stop(IdReservation ids, Collection<KeeperStream> streams);
@@ -114,7 +127,17 @@ public final class ShardIds {
         lacksAcknowledgements = before.doubtsAcknowledgements() || (!before.clean() && acknowledged.hasDoubts());
         CallerContext callers = CallerContext.of(vertx);
         ids = before.ids(
-                (highMs, startMs) -> callers.here(reserve(highMs, startMs)),
+                new IdReservation.Store() {
+                    @Override
+                    public Future<Void> store(long highMs, long startMs) {
+                        return callers.here(reserve(highMs, startMs));
+                    }
+
+                    @Override
+                    public long clockLeadMs() {
+                        return store.clockLeadMs();
+                    }
+                },
                 clock,
                 new AcknowledgedEntries(acknowledged, before.lastIsKnown(), this::isRedisOlder),
                 found.live().liveLog().isAlone());
@@ -153,7 +176,8 @@ public final class ShardIds {
     }
 
     /** Keeps the {@link ProgressMarks} moving. A copy of the directory from after its last reservation must look older too, if events follow. */
-    void beginWork(BackgroundWork work) {
+    void beginWork(BackgroundWork work, BooleanSupplier isCutOff) {
+        store.beginWork(work, ids, isCutOff);
         store.marks()
                 .ifPresent(marks -> work.every(ProgressMarks.BEAT_MS, "the reservation of ids can't be renewed", () -> {
                     Future<?> written = acknowledged.hasChanged() && marks.isRewriteDue()

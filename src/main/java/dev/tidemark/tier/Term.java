@@ -2,8 +2,12 @@ package dev.tidemark.tier;
 
 import dev.tidemark.event.StoredFormat;
 import java.io.IOException;
+import java.nio.file.Path;
 import java.util.List;
+import java.util.function.UnaryOperator;
 import java.util.stream.Stream;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * The claim in the tier under which a shard's owner serves: its own, or that of an owner that has ended. Any later owner stores a higher claim
@@ -13,6 +17,8 @@ import java.util.stream.Stream;
  * @param heirs the servers that have continued the term. Each tries to store a claim, and may have died without hearing of its success
  */
 public record Term(String claim, List<String> heirs) {
+    private static final Logger LOG = LoggerFactory.getLogger(Term.class);
+
     /** An older heir's claim is taken for a successor's, which costs one more start. */
     private static final int HEIRS_MAX = 8;
 
@@ -25,23 +31,82 @@ public record Term(String claim, List<String> heirs) {
                         .toList());
     }
 
+    /** The number of the claim. */
+    public long number() {
+        return TierOwner.epochOf(claim);
+    }
+
     /**
-     * True if the tier's last claim is that of a later term. Blocks.
+     * True if the tier has the claim of a later term, or of a rival with the same number. Blocks.
      *
      * @throws IOException if the tier is unreachable, or lacks the claim and so may lack later ones
      */
     public boolean isOver(ObjectStore store) throws IOException {
-        List<ObjectStore.Stored> listing = store.list(TierOwner.OWNERS);
+        return isOver(store.list(TierOwner.OWNERS));
+    }
+
+    private boolean isOver(List<ObjectStore.Stored> listing) throws IOException {
         // Only a later owner can have begun a format that we don't read.
         if (FormatMark.formatOf(listing) > StoredFormat.newest()) {
             return true;
         }
-        String last = TierOwner.last(FormatMark.checked(listing));
-        if (last.compareTo(claim) < 0) {
+        List<ObjectStore.Stored> claims = TierOwner.claimsIn(listing);
+        if (TierOwner.last(claims).compareTo(claim) < 0) {
             throw new IOException("the tier lacks the claim " + claim + ": perhaps its disk isn't mounted");
         }
-        String server = serverOf(last);
-        return !server.equals(serverOf(claim)) && !heirs.contains(server);
+        return claims.stream().map(ObjectStore.Stored::name).anyMatch(this::isRival);
+    }
+
+    private boolean isRival(String other) {
+        String server = serverOf(other);
+        long least = other.endsWith(TierOwner.STOPPED) ? number() + 1 : number();
+        return TierOwner.epochOf(other) >= least && !server.equals(serverOf(claim)) && !heirs.contains(server);
+    }
+
+    /** The things that a listing shows besides the claims. */
+    public record Listed(int format, ReservationCopy copy) {}
+
+    /**
+     * Lists the claims. Each request before that counts only if this succeeds: of two owners that store something and then list, at least one
+     * sees the other. Blocks.
+     *
+     * @throws IOException also if the term is over
+     */
+    public Listed confirm(ObjectStore store) throws IOException {
+        List<ObjectStore.Stored> listing = listUnlessOver(store);
+        return new Listed(FormatMark.formatOf(listing), ReservationCopy.newestIn(listing));
+    }
+
+    private List<ObjectStore.Stored> listUnlessOver(ObjectStore store) throws IOException {
+        List<ObjectStore.Stored> listing = store.list(TierOwner.OWNERS);
+        if (isOver(listing)) {
+            throw new IOException("another node has claimed the shard");
+        }
+        return listing;
+    }
+
+    /**
+     * Stores a copy of the reservation, and removes the earlier ones. Any later owner finds it if this succeeds. Blocks.
+     *
+     * @param next makes the copy from the newest one
+     * @param scratch a file that may be written and removed
+     */
+    public void store(ObjectStore store, UnaryOperator<ReservationCopy> next, Path scratch) throws IOException {
+        String name = next.apply(confirm(store).copy).name();
+        store.putText(name, TierOwner.EMPTY, scratch);
+        for (ObjectStore.Stored object : listUnlessOver(store)) {
+            if (ReservationCopy.isCopy(object.name()) && object.name().compareTo(name) < 0) {
+                removeIfPossible(store, object.name());
+            }
+        }
+    }
+
+    private static void removeIfPossible(ObjectStore store, String outdated) {
+        try {
+            store.delete(outdated);
+        } catch (IOException e) {
+            LOG.debug("{} stays until the next copy", outdated, e);
+        }
     }
 
     /** A server stores further claims; see {@link TierOwner#fixEnds}. */

@@ -32,7 +32,7 @@ public final class TierOwner {
     private static final Pattern APPOINTED = Pattern.compile(OWNERS + "\\d+_(\\d{19})-.*");
 
     /** Stands for the server in the claim of a {@link StopMark}. It sorts below every id, so a real claim of the same epoch wins. */
-    private static final String STOPPED = "-stopped";
+    static final String STOPPED = "-stopped";
 
     /** File in the data directory with the id under which a single server has owned a tier. Its claim there is removed some day. */
     private static final String OWNED = "tier-owner";
@@ -41,7 +41,7 @@ public final class TierOwner {
     static final int CLAIMS_KEPT = 8;
 
     /** The content of an ordinary claim. */
-    private static final String EMPTY = "{}\n";
+    static final String EMPTY = "{}\n";
 
     private final ObjectStore store;
     private final String server;
@@ -56,6 +56,8 @@ public final class TierOwner {
 
     /** The claims at the last look, oldest first. */
     private List<ObjectStore.Stored> claims = List.of();
+
+    private ReservationCopy copy = ReservationCopy.NONE;
 
     /** The segments that the last listing has left out; see {@link EndsAfterLoss}. */
     private List<ObjectStore.Stored> late = List.of();
@@ -192,8 +194,20 @@ public final class TierOwner {
 
     /** The claim that counts now; empty if no server has ever used the store. */
     public String newest() throws IOException {
-        claims = claims(store);
+        List<ObjectStore.Stored> listing = store.list(OWNERS);
+        claims = claimsIn(listing);
+        copy = ReservationCopy.newestIn(listing);
         return last(claims);
+    }
+
+    /** The copy of a shard's reservation that {@link #newest} has found. */
+    public ReservationCopy newestCopy() {
+        return copy;
+    }
+
+    /** True if the claim that {@link #newest} has found ends the last term, so that no owner serves. */
+    public boolean isNewestAStop() {
+        return last(claims).endsWith(STOPPED);
     }
 
     /** True if the claim that {@link #newest} has found is one of this server. */
@@ -215,7 +229,7 @@ public final class TierOwner {
         if (FormatMark.formatOf(listing) > StoredFormat.newest()) {
             return true;
         }
-        List<ObjectStore.Stored> all = FormatMark.checked(listing);
+        List<ObjectStore.Stored> all = claimsIn(listing);
         return name.isEmpty() ? shardEpochOf(all) > shardEpoch : last(all).compareTo(name) > 0;
     }
 
@@ -232,7 +246,13 @@ public final class TierOwner {
     }
 
     static List<ObjectStore.Stored> claims(ObjectStore store) throws IOException {
-        return FormatMark.checked(store.list(OWNERS));
+        return claimsIn(store.list(OWNERS));
+    }
+
+    static List<ObjectStore.Stored> claimsIn(List<ObjectStore.Stored> listing) throws IOException {
+        return FormatMark.checked(listing).stream()
+                .filter(object -> !ReservationCopy.isCopy(object.name()))
+                .toList();
     }
 
     static String last(List<ObjectStore.Stored> claims) {
@@ -343,7 +363,7 @@ public final class TierOwner {
         }
     }
 
-    private static long epochOf(String claim) {
+    static long epochOf(String claim) {
         return claim.isEmpty() ? 0 : Long.parseLong(claim.substring(OWNERS.length(), claim.indexOf('_')));
     }
 
@@ -352,7 +372,7 @@ public final class TierOwner {
         List<ObjectStore.Stored> listing = store.list(OWNERS);
         // Only a later owner can have begun a format that we don't read.
         fenced |= FormatMark.formatOf(listing) > StoredFormat.newest();
-        String last = last(FormatMark.checked(listing));
+        String last = last(claimsIn(listing));
         if (last.compareTo(name) > 0) {
             fenced = true;
             throw lostTo(last);

@@ -5,12 +5,17 @@ import dev.tidemark.event.id.Position;
 import dev.tidemark.event.id.StripeId;
 import io.vertx.core.Future;
 import java.util.List;
+import java.util.Optional;
+import java.util.function.Function;
 
 /** The appender over a {@link FakeConnection}. */
 final class FakeAppender implements StripeAppender {
     private final FakeLiveLog log;
     private final FakeConnection connection;
     private long bytesInFlight;
+
+    /** Refuses a write for want of replicas. The argument is true for an append. */
+    Function<Boolean, Optional<LiveLogException>> refusal = waits -> Optional.empty();
 
     FakeAppender(FakeLiveLog log, FakeConnection connection) {
         this.log = log;
@@ -24,6 +29,14 @@ final class FakeAppender implements StripeAppender {
 
     @Override
     public Future<Void> append(StripeId stripe, NewEntries entries) {
+        return refusal.apply(true).map(this::refuse).orElseGet(() -> send(stripe, entries));
+    }
+
+    private Future<Void> refuse(LiveLogException why) {
+        return connection.failed(why.kind(), why.getMessage());
+    }
+
+    private Future<Void> send(StripeId stripe, NewEntries entries) {
         List<Event> sent = List.copyOf(entries.events());
         long bytes = sent.stream().mapToLong(event -> event.payload().length).sum();
         NewEntries stored = new NewEntries(sent, entries.packs(), entries.packedBefore());
@@ -41,6 +54,10 @@ final class FakeAppender implements StripeAppender {
 
     @Override
     public Future<Void> fence(StripeId stripe, Position fence) {
+        Optional<LiveLogException> refused = refusal.apply(false);
+        if (refused.isPresent()) {
+            return refuse(refused.get());
+        }
         return connection.send(FakeLiveLog.Command.FENCE, "fence " + stripe + " " + fence, () -> {
             log.fence(stripe, fence);
             return null;

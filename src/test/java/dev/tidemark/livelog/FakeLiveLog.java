@@ -82,6 +82,9 @@ public final class FakeLiveLog implements LiveLogReader, LiveLogTrimmer, LiveLog
     final NavigableMap<String, String> texts = new TreeMap<>();
     /** Number of Redis's restarts. */
     int restarts;
+
+    /** The number of connected replicas. Each has everything. */
+    public int replicas = 1;
     /** Number of times that all connections broke. */
     int breaks;
     /** Null if commands and replies take no time. */
@@ -328,6 +331,7 @@ public final class FakeLiveLog implements LiveLogReader, LiveLogTrimmer, LiveLog
         other.restore(image());
         other.restarts = restarts;
         other.network = network;
+        other.replicas = 0;
         return other;
     }
 

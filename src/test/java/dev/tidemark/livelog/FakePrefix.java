@@ -10,6 +10,7 @@ import dev.tidemark.livelog.redis.PrefixOwner;
 import dev.tidemark.livelog.redis.RedisFacts;
 import dev.tidemark.livelog.redis.Replicas;
 import dev.tidemark.livelog.redis.SimulatedClaim;
+import dev.tidemark.livelog.redis.SimulatedReplicas;
 import dev.tidemark.runtime.CallerContext;
 import dev.tidemark.runtime.Clock;
 import dev.tidemark.runtime.DurationHistogram;
@@ -19,6 +20,7 @@ import java.util.Collection;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 
@@ -43,6 +45,12 @@ public final class FakePrefix implements LiveLog {
 
         /** True while the writes of ends never arrive, although other commands do. */
         public boolean losesEnds;
+
+        /** Null if Redis has the clock of the owner. */
+        public Clock clock;
+
+        /** Time by which Redis's clock is behind those of the nodes. */
+        public long clockLagMs;
     }
 
     private FakeLiveLog redis;
@@ -52,6 +60,7 @@ public final class FakePrefix implements LiveLog {
 
     private final Replicas replicas;
     private final DurationHistogram commandTimes = new DurationHistogram();
+    private final Clock clock;
     /** Null if nothing beats. */
     private final Vertx vertx;
 
@@ -78,7 +87,8 @@ public final class FakePrefix implements LiveLog {
             FakeLiveLog redis, Reported reported, PrefixOwner owner, Replicas replicas, Vertx vertx, Clock clock) {
         this.redis = redis;
         this.reported = reported;
-        claim = owner.epoch() == 0 ? null : new SimulatedClaim(owner, vertx, clock);
+        claim = owner.epoch() == 0 ? null : new SimulatedClaim(owner, replicas, vertx, clock);
+        this.clock = clock;
         this.replicas = replicas;
         this.vertx = vertx;
     }
@@ -93,6 +103,7 @@ public final class FakePrefix implements LiveLog {
     @Override
     public Future<RedisFacts> open(boolean takePrefix) {
         return connectAhead().compose(connected -> {
+            SimulatedReplicas.count(replicas, redis.replicas);
             if (claim == null) {
                 new Link().endOthers();
                 return Future.succeededFuture(present());
@@ -156,6 +167,11 @@ public final class FakePrefix implements LiveLog {
         @Override
         public Future<String> send(String text, Supplier<String> command) {
             return redis.once(FakeLiveLog.Command.OTHER, text, command);
+        }
+
+        @Override
+        public int replicas() {
+            return server.replicas;
         }
 
         @Override
@@ -310,6 +326,11 @@ public final class FakePrefix implements LiveLog {
     }
 
     @Override
+    public Future<Long> timeMs() {
+        return ask("time", () -> (reported.clock == null ? clock : reported.clock).wallMs() - reported.clockLagMs);
+    }
+
+    @Override
     public Replicas replicas() {
         return replicas;
     }
@@ -331,7 +352,11 @@ public final class FakePrefix implements LiveLog {
         Link link = new Link();
         Supplier<Future<StripeAppender>> connect = () -> {
             redis.packs.allowed = mayPack;
-            return redis.connect(onClosed).onSuccess(made -> link.appender = (FakeAppender) made);
+            return redis.connect(onClosed).onSuccess(made -> {
+                link.appender = (FakeAppender) made;
+                link.appender.refusal = waits ->
+                        claim == null ? Optional.empty() : SimulatedReplicas.refusal(replicas, link.replicas(), waits);
+            });
         };
         return closed || claim == null || redis.isAway() ? ifOurs(connect) : after(claim.check(link), link, connect);
     }
@@ -451,6 +476,11 @@ public final class FakePrefix implements LiveLog {
     @Override
     public Future<Void> renewReservation(String text) {
         return run("reserve", () -> redis.texts.replace(RESERVED, text));
+    }
+
+    @Override
+    public Future<Boolean> reserveAndCount(String text, boolean mayCreate) {
+        return (mayCreate ? reserve(text) : renewReservation(text)).compose(written -> claim.countReplicas(shared));
     }
 
     @Override

@@ -64,6 +64,17 @@ abstract class PrefixContract {
     }
 
     @Test
+    void aCountedReservationIsCreatedOnlyIfItMayBe() {
+        LiveLog log = opened(1);
+        await(log.reserveAndCount("refused", false));
+        assertEquals("", await(log.reserved()));
+        await(log.reserveAndCount("created", true));
+        await(log.reserveAndCount("renewed", false));
+        assertEquals("renewed", await(log.reserved()));
+        assertTrue(await(log.timeMs()) > 1_700_000_000_000L);
+    }
+
+    @Test
     void theNextOwnerFindsTheLastMarksOfProgress() {
         LiveLog first = opened(1);
         assertEquals(Map.of(), await(first.progress()));

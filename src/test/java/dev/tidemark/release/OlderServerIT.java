@@ -33,6 +33,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -282,6 +283,49 @@ class OlderServerIT extends NewerFormatContract {
                     }
                     assertEquals(7, Math.round(group.pending("").get(0).getLong("due_in_ms") / 86_400e3));
                 }
+            }
+        }
+    }
+
+    boolean lacksTerms() {
+        return format() < StoredFormat.TERMS;
+    }
+
+    @Test
+    @EnabledIf("lacksTerms")
+    void aClusterWithCopiesOfItsReservationsIsRefused() throws Exception {
+        Path sample = Files.createDirectory(work.resolve("sample"));
+        Release.tar("-xzf", TermsFormatIT.SAMPLE, "--no-same-owner", "-C", sample);
+        try (RedisProcess redis = RedisProcess.start(sample.resolve("redis"), TestJvms.freePort())) {
+            Path tier = sample.resolve("tier");
+            Map<String, String> settings = Release.ofNode(tier, redis.port(), TestJvms.freePort());
+            assertRefused("cluster", tier, "node", settings, "serve", "--port", "0");
+        }
+    }
+
+    @Test
+    @EnabledIf("lacksTerms")
+    void reservationsAreCopiedOnlyAfterTheLastOlderNode() throws Exception {
+        try (RedisProcess redis = RedisProcess.start();
+                ServerProcess old = node(jar(), "old", redis);
+                ServerProcess present = node(ServerProcess.jar(), "present", redis)) {
+            SOON.until(() -> serves(present, 1) && serves(old, 1));
+            Callable<Long> copies = () -> files(work.resolve("mixed")).stream()
+                    .filter(file -> file.contains("owner/reserved_"))
+                    .count();
+            STREAMS.forEach(stream -> present.api().append(stream, List.of("0")));
+            assertEquals(0, copies.call());
+            old.terminate();
+            SOON.ignoreExceptions().until(() -> copies.call() == 2);
+            for (String stream : STREAMS) {
+                assertEquals(201, present.api().append(stream, List.of("1")).status());
+                JsonObject read =
+                        present.api().get(Api.stream(stream) + "/events").json();
+                assertEquals(
+                        List.of(2, 0),
+                        List.of(
+                                read.getJsonArray("events").size(),
+                                read.getJsonArray("gaps").size()));
             }
         }
     }

@@ -63,7 +63,8 @@ final class Recorder {
                 new PiecesFormatIT(),
                 new DurableFormatIT(),
                 new WaitingJobsFormatIT(),
-                new ErasuresFormatIT())) {
+                new ErasuresFormatIT(),
+                new TermsFormatIT())) {
             format.pack(Files.createDirectories(work), folder.resolve(Release.FORMATS));
             Trees.delete(work);
         }

@@ -35,6 +35,12 @@ final class JoinedFaults {
         if (losesRedis && plan.inCluster() && dice.oneIn(3)) {
             bySteps.put(dice.nextInt(steps / 3, steps), new TwoPrimaries(world, dice, site, traffic)::run);
         }
+        if (losesRedis && plan.inCluster() && plan.copiesReservations() && dice.oneIn(2)) {
+            Fault fault = dice.oneIn(4)
+                    ? new ClockAhead(world, dice, site, traffic)::run
+                    : new StaleReplica(world, dice, site, traffic)::run;
+            bySteps.put(dice.nextInt(steps / 3, steps), fault);
+        }
         if (plan.inCluster() && (losesRedis || dice.oneIn(2))) {
             bySteps.put(dice.nextInt(steps / 3, steps), () -> new MissedTakeOver(world, dice, site, traffic).run());
         }

@@ -84,7 +84,7 @@ record Plan(
         if (kind == Kind.CLUSTER) {
             settings.put("cluster.shards", Integer.toString(shards));
             Dice dice = world.dice("safety");
-            if (loss == Loss.NOTHING && dice.oneIn(2)) {
+            if (loss != Loss.NEWEST && dice.oneIn(2)) {
                 settings.put("redis.replicas", "1");
             }
             if (dice.oneIn(8)) {
@@ -122,6 +122,11 @@ record Plan(
 
     boolean takesOverUnsafely() {
         return "true".equals(settings.get("cluster.unsafe_takeover"));
+    }
+
+    /** False if the cluster keeps to the format of an earlier release. */
+    boolean copiesReservations() {
+        return isNewCluster() && !takesOverUnsafely();
     }
 
     int shards() {

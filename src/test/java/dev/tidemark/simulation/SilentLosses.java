@@ -74,11 +74,11 @@ final class SilentLosses {
     }
 
     /**
-     * own-redis.md: Redis has two primaries from now on, until the result has run. Each side lacks the events of the other, and the side that
-     * claims the tier last decides which stay.
+     * {@code cluster.unsafe_takeover}, or an older node: Redis has two primaries from now on, until the result has run. Each side lacks the
+     * events of the other, and the side that claims the tier last decides which stay.
      */
     Runnable twoPrimaries() {
-        return allowRivalsFrom("two primaries", world.time.elapsedMs(), (stream, event) -> true);
+        return allowRivalsFrom("two primaries without copies", world.time.elapsedMs(), (stream, event) -> true);
     }
 
     private Runnable allowRivalsFrom(String name, long fromMs, BiPredicate<History, History.Sent> isMeant) {

@@ -92,6 +92,7 @@ final class Site {
         this.work = work;
         world.watcher = this::watch;
         if (plan.inCluster() && !plan.isNewCluster()) {
+            world.allowsTerms = false;
             String redis = RedisAddress.parse("redis://127.0.0.1:1") + " (prefix tidemark)";
             world.folders
                     .get("")
@@ -368,6 +369,20 @@ final class Site {
             }
         } while (world.time.elapsedMs() < endMs);
         awaitServed();
+    }
+
+    /** Waits until a cluster has begun the copies of its reservations, which takes some seconds after its first start. */
+    void awaitCopies() throws IOException {
+        for (int left = 60; plan.copiesReservations() && !hasCopies(); left--) {
+            world.check(left > 0, "the reservations are never copied");
+            run(1_000);
+        }
+    }
+
+    private boolean hasCopies() {
+        return IntStream.range(0, plan.shards())
+                .allMatch(shard -> world.folders.get("shard-" + shard + "/").keySet().stream()
+                        .anyMatch(name -> name.startsWith("owner/reserved_")));
     }
 
     void awaitServed() throws IOException {

@@ -255,7 +255,10 @@ class TermScriptsTest {
             assertEquals(Problem.Kind.UNAVAILABLE, refusal.kind());
             assertTrue(refusal.detail().contains("waits for object storage"), refusal::detail);
             assertFalse(hasCompleteTail(s, s.site.owner));
-            assertWaits(s, s.site.owner, "object storage, to rule out another owner after a change of Redis");
+            assertWaits(
+                    s,
+                    s.site.owner,
+                    "object storage, to rule out another owner after a change of Redis or of its replicas");
 
             s.world.failingRequestsPercent = 0;
             s.run(15_000);

@@ -8,7 +8,7 @@ import java.util.List;
 
 /**
  * A provider promotes a replica that has everything, and one node stays with the old primary for some seconds. Each side takes the other
- * for silent, and so takes its shards. Clients use both sides.
+ * for silent, and so takes its shards. Clients use both sides. The new primary may get a replica of its own.
  */
 record TwoPrimaries(World world, Dice dice, Site site, Traffic traffic) {
     /** Time in which a node has given up the shards that it had on the old primary. */
@@ -19,12 +19,18 @@ record TwoPrimaries(World world, Dice dice, Site site, Traffic traffic) {
         if (site.processes.size() == 1) {
             site.add();
         }
+        site.awaitCopies();
         world.note("Redis has two primaries");
         List<FakeLiveLog> old = world.prefixes.stream().map(FakeLiveLog::fork).toList();
         stays.machine.usePrimary(old);
         world.saveRedis().run();
-        Runnable endAllowance = traffic.model().silentLosses.twoPrimaries();
-        for (int left = 3 + dice.nextInt(6); left > 0; left--) {
+        world.redisReports.wasReplica = true;
+        int replicas = dice.nextInt(2);
+        world.prefixes.forEach(keys -> keys.replicas = replicas);
+        Runnable endAllowance = site.plan.copiesReservations()
+                ? () -> {}
+                : traffic.model().silentLosses.twoPrimaries();
+        for (int left = 3 + dice.nextInt(13); left > 0; left--) {
             site.misledTo = dice.oneIn(2) ? stays : null;
             site.trouble(2_000);
             traffic.read();
@@ -37,6 +43,7 @@ record TwoPrimaries(World world, Dice dice, Site site, Traffic traffic) {
         world.trace("over: two primaries");
         stays.machine.usePrimary(world.prefixes);
         old.forEach(FakeLiveLog::away);
+        world.prefixes.forEach(keys -> keys.replicas = 1);
         traffic.model().lose(false);
         site.trouble(REUNION_MS);
         world.time.run(REUNION_MS);

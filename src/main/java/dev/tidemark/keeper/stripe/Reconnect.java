@@ -184,6 +184,7 @@ public final class Reconnect {
     /** The obstacle for people; empty if unknown. */
     String obstacle() {
         LiveLogException said = refusal;
-        return said == null ? context.loop.trouble() : String.valueOf(said.getMessage());
+        String why = said == null ? context.loop.trouble() : String.valueOf(said.getMessage());
+        return why.isEmpty() ? context.loop.reservation.trouble() : why;
     }
 }

@@ -4,19 +4,28 @@ import dev.tidemark.runtime.Clock;
 import io.vertx.core.Future;
 import io.vertx.core.Vertx;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Supplier;
 
 /**
  * The beats of a {@link PrefixOwner}, and the time after each in which no other node takes the shard. An owner that is paused or cut off
- * hears nothing of a take-over, so it calls a read complete only within that time. Any thread.
+ * hears nothing of a take-over, so it calls a read complete only within that time.
+ *
+ * <p>A replica that lacks a beat may be promoted, and another node may take the shard there. So if the replicas have a witness, such a beat
+ * counts only after the tier has shown no later owner. Any thread.
  */
 final class Lease {
     /** One beat may be late by as long as the pause between two. */
     private static final int BEATS = 2;
 
     private final PrefixOwner owner;
+    private final Replicas replicas;
     private final Clock clock;
+
+    // One of each at a time, because they may take longer than the pause between beats.
+    private final AtomicBoolean counting = new AtomicBoolean();
+    private final AtomicBoolean listing = new AtomicBoolean();
 
     /** The last beat of the timer. */
     private volatile Future<?> last = Future.succeededFuture();
@@ -24,8 +33,9 @@ final class Lease {
     /** Time at which the newest write that Redis has confirmed was sent. A response may be of any age. */
     private final AtomicLong sentNs;
 
-    Lease(PrefixOwner owner, Clock clock) {
+    Lease(PrefixOwner owner, Replicas replicas, Clock clock) {
         this.owner = owner;
+        this.replicas = replicas;
         this.clock = clock;
         sentNs = new AtomicLong(clock.monotonicNs());
     }
@@ -33,7 +43,7 @@ final class Lease {
     /**
      * Beats from now on, one at a time.
      *
-     * @param beat calls {@link #renew} with a beat on any connection
+     * @param beat calls {@link #beat} on any connection
      * @return the timer
      */
     long keep(Vertx vertx, Supplier<Future<?>> beat) {
@@ -49,10 +59,52 @@ final class Lease {
         return last.transform(ended -> write.get());
     }
 
-    /** Sends a claim or a beat. The lease counts from now if that succeeds. */
+    /** Sends a claim or a beat. The lease counts from now if that succeeds, unless the replicas have a witness. */
     Future<Void> renew(Supplier<Future<Void>> write) {
         long nowNs = clock.monotonicNs();
-        return write.get().onSuccess(confirmed -> sentNs.accumulateAndGet(nowNs, Math::max));
+        return write.get().onSuccess(confirmed -> {
+            if (!replicas.haveWitness()) {
+                countFrom(nowNs);
+            }
+        });
+    }
+
+    /**
+     * Sends a beat, and then counts the replicas that have it. So it is known without appends, too, that some are missing or came back.
+     *
+     * @param redis the connection of the write
+     * @param afterCount comes after each count
+     * @return completes before the count
+     */
+    Future<Void> beat(Supplier<Future<Void>> write, Replicas.Commands redis, Supplier<Future<?>> afterCount) {
+        long nowNs = clock.monotonicNs();
+        return renew(write).onSuccess(written -> {
+            if (replicas.lag()) {
+                askTier(nowNs);
+            }
+            if ((replicas.areWanted() || replicas.haveWitness()) && counting.compareAndSet(false, true)) {
+                replicas.count(redis)
+                        .compose(all -> {
+                            if (all) {
+                                countFrom(nowNs);
+                            } else {
+                                askTier(nowNs);
+                            }
+                            return afterCount.get();
+                        })
+                        .onComplete(ended -> counting.set(false));
+            }
+        });
+    }
+
+    private void askTier(long beatNs) {
+        if (replicas.haveWitness() && sentNs.get() != beatNs && listing.compareAndSet(false, true)) {
+            owner.confirmTerm().onSuccess(ours -> countFrom(beatNs)).onComplete(ended -> listing.set(false));
+        }
+    }
+
+    private void countFrom(long beatNs) {
+        sentNs.accumulateAndGet(beatNs, Math::max);
     }
 
     /** True if another process has the prefix, or may have it by now. */

@@ -92,6 +92,8 @@ public final class PrefixOwner {
     private final AtomicLong beat = new AtomicLong();
     private final AtomicLong confirmedBeat = new AtomicLong();
     private final List<Commands> links = new CopyOnWriteArrayList<>();
+    /** The connections of a chosen owner that may be in use. */
+    private final List<Commands> passed = new CopyOnWriteArrayList<>();
     /** The server that has taken the prefix from us for good; null if none has. */
     private volatile @Nullable String taken;
     /** True if no connection of others was left after the last claim. */
@@ -110,6 +112,11 @@ public final class PrefixOwner {
          * @param hasChanged true if Redis has another run or has lost our claim; false if it only doesn't report its run
          */
         Future<Boolean> hasSuccessor(boolean hasChanged);
+
+        /** Records that the owner goes on with this run of Redis. Comes before any use of that run, and fails if the owner must not use it. */
+        default Future<Void> moveTo(String run) {
+            return Future.succeededFuture();
+        }
     }
 
     /**
@@ -264,6 +271,7 @@ public final class PrefixOwner {
 
     Future<Void> check(Commands redis) {
         links.removeIf(old -> !old.isOpen());
+        passed.removeIf(old -> !old.isOpen());
         links.add(redis);
         return redis.name().compose(named -> look(redis));
     }
@@ -321,7 +329,12 @@ public final class PrefixOwner {
         if (isFenced()) {
             return Future.failedFuture(wasTaken());
         }
+        if (runs.leaves(run)) {
+            // A provider may move an address, and leave the connections to the old primary open.
+            passed.forEach(old -> old.end("Redis has changed"));
+        }
         if (ours && runs.knows(run)) {
+            passed.add(redis);
             return settle(found, redis);
         }
         boolean hasChanged = !ours || !run.isEmpty();
@@ -335,19 +348,29 @@ public final class PrefixOwner {
      * owner's, and hide their loss.
      */
     private Future<Void> askWitness(String run, boolean hasChanged, Owner found, Commands redis) {
-        return witness.hasSuccessor(hasChanged).compose(has -> {
-            if (has) {
-                // The tier's epoch may be no higher than ours, because epochs begin anew on an empty Redis.
-                return markLoss(found, redis).transform(marked -> giveUpToSuccessor());
-            }
-            if (closed) {
-                return Future.failedFuture(new LiveLogException(Kind.NOT_SENT, "the live log is closed"));
-            }
-            runs.accept(run);
-            return found.exists() || isFenced()
-                    ? Future.succeededFuture()
-                    : claim(found, redis).mapEmpty();
-        });
+        return witness.hasSuccessor(hasChanged)
+                .compose(has -> {
+                    if (has) {
+                        // The tier's epoch may be no higher than ours, because epochs begin anew on an empty Redis.
+                        return markLoss(found, redis).transform(marked -> giveUpToSuccessor());
+                    }
+                    return hasChanged && !closed ? witness.moveTo(run) : Future.<Void>succeededFuture();
+                })
+                .compose(moved -> {
+                    if (closed) {
+                        return Future.failedFuture(new LiveLogException(Kind.NOT_SENT, "the live log is closed"));
+                    }
+                    passed.add(redis);
+                    runs.accept(run);
+                    return found.exists() || isFenced()
+                            ? Future.succeededFuture()
+                            : claim(found, redis).mapEmpty();
+                });
+    }
+
+    /** Succeeds if the witness knows of no later owner. Otherwise the prefix is lost for good. */
+    Future<Void> confirmTerm() {
+        return witness.hasSuccessor(false).compose(has -> has ? giveUpToSuccessor() : Future.succeededFuture());
     }
 
     private Future<Void> giveUpToSuccessor() {

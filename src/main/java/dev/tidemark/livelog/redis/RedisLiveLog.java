@@ -17,7 +17,6 @@ import dev.tidemark.runtime.CallerContext;
 import dev.tidemark.runtime.Clock;
 import dev.tidemark.runtime.DurationHistogram;
 import io.vertx.core.Future;
-import io.vertx.core.Promise;
 import io.vertx.core.Vertx;
 import io.vertx.redis.client.Command;
 import io.vertx.redis.client.Request;
@@ -28,7 +27,6 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
-import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.BooleanSupplier;
 import java.util.function.Function;
@@ -59,8 +57,6 @@ public final class RedisLiveLog implements LiveLog {
     private final Clock clock;
     private final CommandConnections connections;
     private final Lease lease;
-    /** True while the replicas that have a beat are counted. */
-    private final AtomicBoolean counting = new AtomicBoolean();
     /** The timer of the beat; negative before {@link #open}. */
     private volatile long beat = -1;
 
@@ -82,11 +78,11 @@ public final class RedisLiveLog implements LiveLog {
         this.keys = settings.keys();
         this.owner = owner;
         this.clock = clock;
-        lease = new Lease(owner, clock);
         PrimaryLookup lookup = settings.address().lookup();
         // The primary of a Redis Cluster stops by itself when it is cut off.
         this.replicas =
                 new Replicas(settings.safety(), owner.isChosen() && lookup != null && !lookup.isCluster(), clock);
+        lease = new Lease(owner, replicas, clock);
         this.connections = new CommandConnections(
                 vertx,
                 settings,
@@ -192,29 +188,16 @@ public final class RedisLiveLog implements LiveLog {
         return commandTimes;
     }
 
-    /** Completes before the replicas are counted, because that may take longer than a lease. */
     private Future<Void> beat() {
-        Promise<Void> written = Promise.promise();
-        use(redis -> beat(redis.link).compose(ours -> {
-                    written.complete();
-                    return replicas.areWanted() && counting.compareAndSet(false, true)
-                            ? countReplicas(redis.link)
-                                    .compose(counted -> vote(redis.link))
-                                    .onComplete(voted -> counting.set(false))
-                            : Future.succeededFuture();
-                }))
-                .onFailure(written::tryFail);
-        return written.future();
+        return use(redis -> lease.beat(() -> owner.beat(redis.link), replicasOf(redis.link), () -> vote(redis.link)));
     }
 
     private Future<Void> beat(RedisLink link) {
         return lease.renew(() -> owner.beat(link));
     }
 
-    /** Counts the replicas that have the beat. So it is known without appends, too, that some are missing or came back. */
-    private Future<Boolean> countReplicas(RedisLink link) {
-        return link.send(replicas.question(settings.readMs()))
-                .map(count -> replicas.counted(Objects.requireNonNull(count).toInteger()));
+    private ReplicaCommands replicasOf(RedisLink link) {
+        return new ReplicaCommands(link, settings.readMs());
     }
 
     /** False if this primary lacks replicas, and may have been replaced. */
@@ -240,6 +223,13 @@ public final class RedisLiveLog implements LiveLog {
     @Override
     public Future<RedisFacts> memory() {
         return use(redis -> RedisFacts.askMemory(redis.link));
+    }
+
+    @Override
+    public Future<Long> timeMs() {
+        return send(Request.cmd(Command.TIME))
+                .map(time -> Objects.requireNonNull(time).get(0).toLong() * 1_000
+                        + time.get(1).toLong() / 1_000);
     }
 
     @Override
@@ -430,10 +420,10 @@ public final class RedisLiveLog implements LiveLog {
     public Future<Void> confirmClaim() {
         return use(redis -> {
             RedisLink link = redis.link;
-            // Newer versions of Redis wait only for what the same connection has written.
             Future<Void> written = beat(link);
-            return link.ask(Request.cmd(Command.ROLE))
-                    .compose(role -> written.compose(ours -> countConnected(role, link)))
+            return replicasOf(link)
+                    .connected()
+                    .compose(connected -> written.compose(ours -> countConnected(connected, link)))
                     .compose(counted -> vote(link))
                     .compose(elected -> elected
                             ? Future.succeededFuture()
@@ -441,21 +431,35 @@ public final class RedisLiveLog implements LiveLog {
         });
     }
 
-    /** @param role a primary's role, offset and replicas; null if Redis doesn't tell */
-    private Future<Boolean> countConnected(@Nullable Response role, RedisLink link) {
-        return role != null && role.size() == 3 && role.get(2).size() < replicas.asked()
-                ? Future.succeededFuture(replicas.counted(role.get(2).size()))
-                : countReplicas(link);
+    /** @param connected negative if Redis doesn't report that */
+    private Future<Boolean> countConnected(int connected, RedisLink link) {
+        return connected >= 0 && connected < replicas.asked()
+                ? Future.succeededFuture(replicas.counted(connected))
+                : replicasOf(link).waitFor(replicas.asked()).map(replicas::counted);
     }
 
     @Override
     public Future<Void> reserve(String text) {
-        return sendAll(List.of(Request.cmd(Command.SET).arg(keys.reserved()).arg(text)));
+        return sendAll(List.of(reserving(text, true)));
     }
 
     @Override
     public Future<Void> renewReservation(String text) {
-        return sendAll(List.of(Request.cmd(Command.SET, keys.reserved(), text, "XX")));
+        return sendAll(List.of(reserving(text, false)));
+    }
+
+    @Override
+    public Future<Boolean> reserveAndCount(String text, boolean mayCreate) {
+        return use(redis -> {
+            Future<?> written = redis.link.send(reserving(text, mayCreate));
+            Future<Boolean> counted = replicas.count(replicasOf(redis.link));
+            return written.compose(ours -> counted);
+        });
+    }
+
+    private Request reserving(String text, boolean mayCreate) {
+        Request set = Request.cmd(Command.SET).arg(keys.reserved()).arg(text);
+        return mayCreate ? set : set.arg("XX");
     }
 
     @Override

@@ -4,6 +4,7 @@ import com.google.errorprone.annotations.CanIgnoreReturnValue;
 import dev.tidemark.livelog.LiveLogException;
 import dev.tidemark.livelog.LiveLogException.Kind;
 import dev.tidemark.runtime.Clock;
+import io.vertx.core.Future;
 import io.vertx.redis.client.Command;
 import io.vertx.redis.client.Request;
 import java.util.concurrent.TimeUnit;
@@ -15,7 +16,7 @@ import org.jspecify.annotations.Nullable;
  * ({@code redis.replicas_missing}). All connections share what is known. Any thread.
  *
  * <p>A primary that is cut off has no replicas either, and another node may write the same shard on its successor. So a shard goes on
- * without replicas only while most Sentinels name its primary.
+ * without replicas only while most Sentinels name its primary, and only once its {@link Witness} knows of that.
  */
 public final class Replicas {
     /** Time with too few replicas after which they count as missing. */
@@ -25,7 +26,28 @@ public final class Replicas {
     /** Time that distant replicas get before Redis tells how many there are. */
     private static final long ANSWER_MS = 500;
 
+    /** Time after which a replica that has disconnected is taken for removed, if {@code redis.replicas} doesn't need it. */
+    private static final long REMOVED_MS = 600_000;
+
     static final String CUT_OFF = "no majority of the Sentinels in redis.url names this primary, which may be cut off";
+
+    /** Tells a shard's next owner, on whichever primary, that replicas may lack events. */
+    public interface Witness {
+        /** Called after each count. */
+        void counted();
+
+        /** True if events may be acknowledged without replicas. */
+        boolean allowsAppends();
+    }
+
+    /** The commands of a connection that has just written. */
+    interface Commands {
+        /** The number of connected replicas; negative if Redis doesn't report that. */
+        Future<Integer> connected();
+
+        /** Waits a moment for so many replicas to have all writes, and returns their number. */
+        Future<Integer> waitFor(int replicas);
+    }
 
     private final int wanted;
     private final boolean refuses;
@@ -41,6 +63,17 @@ public final class Replicas {
 
     /** True if the Sentinels have named our primary since replicas began to lack, and still did when they were last asked. */
     private volatile boolean elected;
+
+    private volatile @Nullable Witness witness;
+
+    /** True if a replica lacked a write at the last count. Any replica may be promoted, also one that appends don't wait for. */
+    private volatile boolean lag;
+
+    // Written under this object's lock.
+    /** Most replicas that were connected to this run of Redis at once. Known only with a witness. */
+    private volatile int seen;
+
+    private long allSeenNs;
 
     /** @param needsVote true if Sentinels must agree before events are acknowledged without replicas */
     public Replicas(RedisSettings.Safety safety, boolean needsVote, Clock clock) {
@@ -61,7 +94,60 @@ public final class Replicas {
      * @param silenceMsMax time without an answer after which the connection is closed
      */
     Request question(long silenceMsMax) {
-        return Request.cmd(Command.WAIT).arg(asked()).arg(Math.min(ANSWER_MS, silenceMsMax / 2));
+        return question(asked(), silenceMsMax);
+    }
+
+    static Request question(int replicas, long silenceMsMax) {
+        return Request.cmd(Command.WAIT).arg(replicas).arg(Math.min(ANSWER_MS, silenceMsMax / 2));
+    }
+
+    /** From now on, all replicas count, and appends go on without them only if the witness allows that. */
+    public void reportTo(Witness outsideRedis) {
+        witness = outsideRedis;
+    }
+
+    boolean haveWitness() {
+        return witness != null;
+    }
+
+    /** True if a replica lacked a write at the last count. */
+    public boolean lag() {
+        return lag;
+    }
+
+    /** Forgets the replicas of the last primary. */
+    public synchronized void changePrimary() {
+        seen = 0;
+    }
+
+    /** Counts the replicas that have the writes of a connection. True if all have them; without a witness, if enough have. */
+    Future<Boolean> count(Commands redis) {
+        if (witness == null) {
+            return redis.waitFor(asked()).map(this::counted);
+        }
+        return redis.connected().compose(connected -> {
+            int expected = expected(connected);
+            int present = connected < 0 ? expected : connected;
+            return (present == 0 ? Future.succeededFuture(0) : redis.waitFor(present)).map(count -> {
+                lag = count < expected;
+                counted(count);
+                return count >= expected;
+            });
+        });
+    }
+
+    private synchronized int expected(int connected) {
+        long nowNs = clock.monotonicNs();
+        if (connected >= seen || (isAllowed() && nowNs - allSeenNs > TimeUnit.MILLISECONDS.toNanos(REMOVED_MS))) {
+            seen = connected;
+            allSeenNs = nowNs;
+        }
+        return Math.max(wanted, seen);
+    }
+
+    private boolean isAllowed() {
+        Witness asked = witness;
+        return asked == null || asked.allowsAppends();
     }
 
     /** Number of replicas that {@link #question} waits for. The claim of a shard waits for one, even if events don't. */
@@ -95,6 +181,11 @@ public final class Replicas {
         }
         counted = replicas;
         countedNs = clock.monotonicNs();
+        lag = replicas < Math.max(wanted, seen) && (lag || !enough);
+        Witness told = witness;
+        if (told != null) {
+            told.counted();
+        }
         return enough;
     }
 
@@ -110,7 +201,7 @@ public final class Replicas {
 
     /** True if a replica had everything at the last count. Then the loss of one Redis loses nothing. */
     public boolean haveAll() {
-        return wanted > 0 && counted >= wanted;
+        return wanted > 0 && counted >= wanted && !lag;
     }
 
     /** True if Redis has had too few replicas for some seconds. */
@@ -121,7 +212,7 @@ public final class Replicas {
 
     /** True if events are refused now, because replicas are missing. */
     public boolean refuseAppends() {
-        return (refuses || mayBeCutOff()) && areMissing();
+        return areMissing() && (refuses || mayBeCutOff() || !isAllowed());
     }
 
     /** The exception for a write while replicas are missing. */
@@ -131,7 +222,8 @@ public final class Replicas {
 
     private String lack() {
         return "Redis has " + counted + " of " + wanted + " replicas (redis.replicas)"
-                + (mayBeCutOff() ? ", and " + CUT_OFF : "");
+                + (mayBeCutOff() ? ", and " + CUT_OFF : "")
+                + (isAllowed() ? "" : ", and object storage hasn't recorded that");
     }
 
     /** A sentence for operators; empty if there are enough replicas. */

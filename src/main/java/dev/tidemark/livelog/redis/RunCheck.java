@@ -30,6 +30,9 @@ final class RunCheck {
     /** The last run of Redis on which we were the newest owner; empty if Redis doesn't report its run. */
     private volatile String known = "";
 
+    /** True if a connection has found another run since. The tier may have been told of that one. */
+    private volatile boolean hasLeft;
+
     private volatile boolean waits;
 
     // Guarded by this.
@@ -39,12 +42,20 @@ final class RunCheck {
 
     /** True if a connection that finds our claim on this run needn't ask. */
     boolean knows(String run) {
-        return !run.isEmpty() && run.equals(known);
+        return !run.isEmpty() && run.equals(known) && !hasLeft;
+    }
+
+    /** Notes the run of a new connection. True if it is the first one that leads away from the known run. */
+    synchronized boolean leaves(String run) {
+        boolean isFirst = !hasLeft && !run.isEmpty() && !run.equals(known);
+        hasLeft |= isFirst;
+        return isFirst;
     }
 
     /** Notes a run on which we have just made our claim, or have had no successor since it began. */
-    void accept(String run) {
+    synchronized void accept(String run) {
         known = run;
+        hasLeft = false;
     }
 
     /** True from a change of Redis until the witness has responded. */
@@ -86,7 +97,7 @@ final class RunCheck {
         return redis.within(PATIENCE_MS, present).map(asks).recover(failure -> refuse(redis, failure));
     }
 
-    /** Also for a beat that has succeeded: a connection may pass without a question, if the known run of Redis is back. */
+    /** Also for a beat that has succeeded, because its connection has passed. */
     synchronized void endWait() {
         waits = false;
         isLogged = false;

@@ -102,7 +102,7 @@ public final class Voucher {
     }
 
     /** Ends our voucher for good, so that the next owner is no interim one. Looks again, because a renewal may come in between. */
-    Future<Void> withdraw() {
+    public Future<Void> withdraw() {
         withdrawn = true;
         return table.voucher()
                 .compose(found -> found.isEmpty() || found.equals(WITHDRAWN)

@@ -98,10 +98,15 @@ public record Evidence(
      *
      * @param epochInRedis epoch of the last owner that Redis knew; 0 if there was none
      * @param epochInTier the same for the tier
-     * @param doubted true if other nodes know that Redis may have lost events of this shard
+     * @param doubted true if other nodes or the tier know that Redis may have lost events of this shard
      * @param tierIsWhole true if the last owner has left all its events in the tier, and a stop mark proves that
+     * @param idsBelowMs no earlier owner gives an id at or above this time, as the tier and Redis's clock tell; 0 if unknown
      */
-    public record Claims(long epochInRedis, long epochInTier, boolean doubted, boolean tierIsWhole) {
+    public record Claims(long epochInRedis, long epochInTier, boolean doubted, boolean tierIsWhole, long idsBelowMs) {
+        public Claims(long epochInRedis, long epochInTier, boolean doubted, boolean tierIsWhole) {
+            this(epochInRedis, epochInTier, doubted, tierIsWhole, 0);
+        }
+
         /** The evidence of a single server. */
         public static final Claims NONE = new Claims(0, 0, false, false);
     }

@@ -49,7 +49,10 @@ public record RecoveredState(
         long knownMs = Math.max(left.highMs(), evidence.copies().laterHighMs());
         // A Redis that has lost events may have lost their reservation too.
         long startMs = outdated || (restored && !doubt.isEmpty())
-                ? IdReservation.above(Math.max(knownMs, evidence.archived().ms()), evidence.nowMs())
+                ? Math.max(
+                        IdReservation.above(
+                                Math.max(knownMs, evidence.archived().ms()), evidence.nowMs()),
+                        IdReservation.believable(evidence.claims().idsBelowMs(), evidence.nowMs()))
                 : left.highMs();
         long lostBelowMs = doubt.isEmpty() ? left.lostBelowMs() : Math.max(left.lostBelowMs(), startMs);
         boolean keepsMark = doubt.isEmpty() && (left.lossMark() != 0 || lostBelowMs == 0);

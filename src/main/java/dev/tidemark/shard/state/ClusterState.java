@@ -1,28 +1,41 @@
 package dev.tidemark.shard.state;
 
 import dev.tidemark.archive.data.AcknowledgedFile;
+import dev.tidemark.archive.data.ReservationFile;
 import dev.tidemark.catalog.FormatGate;
 import dev.tidemark.keeper.IdReservation;
 import dev.tidemark.keeper.KeeperStream;
 import dev.tidemark.livelog.LiveLog;
 import dev.tidemark.livelog.redis.RedisFacts;
+import dev.tidemark.shard.BackgroundWork;
 import dev.tidemark.shard.storage.Storage;
 import dev.tidemark.tier.TierOwner;
 import dev.tidemark.tier.sync.TierStart;
 import io.vertx.core.Future;
 import io.vertx.core.Vertx;
 import java.util.Collection;
+import java.util.Map;
+import java.util.Objects;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.BooleanSupplier;
 import java.util.function.Function;
+import java.util.function.Supplier;
 
 /**
  * The state of a cluster's shard, from a {@link TakeOver}. Its disk goes with its node, so the reservation of ids is kept in Redis.
  *
  * @param formats the gate of the whole cluster, because each node may be the next owner
  * @param mayCreate true while this owner may write a reservation into a Redis that has none
+ * @param beginCopies does nothing if they have begun, or aren't wanted; fails while the cluster can't have their format
  */
 record ClusterState(
-        Vertx vertx, Found found, FormatGate formats, AtomicBoolean mayCreate, Function<Storage.Ground, Storage> kind)
+        Vertx vertx,
+        Found found,
+        FormatGate formats,
+        AtomicBoolean mayCreate,
+        ReservationCopies copies,
+        Supplier<Future<Void>> beginCopies,
+        Function<Storage.Ground, Storage> kind)
         implements ShardState {
     @Override
     public Storage storage(Storage.Ground ground) {
@@ -37,12 +50,38 @@ record ClusterState(
 
     @Override
     public Future<Void> keepReservation(AcknowledgedFile acknowledged) {
-        return vertx.executeBlocking(found.data().reservation()::text).compose(this::tellRedis);
+        ReservationFile file = found.data().reservation();
+        return vertx.executeBlocking(() -> Map.entry(Objects.requireNonNull(file.read()), file.text()))
+                .compose(written -> {
+                    boolean creates = mayCreate.get();
+                    return copies.hasBegun()
+                            ? copies.write(
+                                    written.getKey(),
+                                    written.getValue(),
+                                    creates,
+                                    () -> mayCreate.compareAndSet(creates, false))
+                            : write(copies.numbered(written.getValue()));
+                });
+    }
+
+    @Override
+    public long clockLeadMs() {
+        return copies.clockLeadMs();
+    }
+
+    @Override
+    public void beginWork(BackgroundWork work, IdReservation ids, BooleanSupplier isCutOff) {
+        copies.serve(ids, isCutOff);
+        work.forNextOwner("the reservation of ids isn't copied to the tier yet", beginCopies);
+    }
+
+    @Override
+    public Future<Void> tellRedis(String reservation) {
+        return write(copies.last(reservation));
     }
 
     /** The next owner trusts the registry if it finds a reservation. It would take a stream that the registry has lost for an idle one. */
-    @Override
-    public Future<Void> tellRedis(String reservation) {
+    private Future<Void> write(String reservation) {
         LiveLog liveLog = found.live().liveLog();
         return mayCreate.get()
                 ? liveLog.reserve(reservation).onSuccess(written -> mayCreate.set(false))

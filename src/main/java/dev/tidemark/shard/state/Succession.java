@@ -30,7 +30,8 @@ public final class Succession {
         Future<Boolean> redisHasStreams();
 
         /**
-         * Stores the claim that follows the one seen.
+         * Stores the claim that follows the one seen, and lists the claims again. Fails if a rival's is there, or if the shard has left this
+         * run of Redis.
          *
          * @param mustBeUsed true if an empty tier is an error
          */
@@ -64,6 +65,9 @@ public final class Succession {
 
         /** Writes archives and records to the directory. True if the claim seen is a stop mark of exactly these archives. */
         Future<Boolean> restore();
+
+        /** Adds the evidence of the reservation's copy in the tier. Completes when no earlier owner calls a read complete on another primary. */
+        Future<Evidence.Claims> compareCopy(Evidence.Claims claims);
 
         /** Writes the reservation of ids to the directory: that of the stop mark, or else that of Redis. */
         Future<?> inheritReservation(boolean ofMark);
@@ -110,7 +114,8 @@ public final class Succession {
                                 .map(new Evidence.Claims(ports.epochInRedis(), 0, doubted, false))
                         : claim.compose(epochInTier -> ports.restore()
                                 .compose(whole -> ports.inheritReservation(whole)
-                                        .map(new Evidence.Claims(ports.epochInRedis(), epochInTier, doubted, whole)))));
+                                        .map(new Evidence.Claims(ports.epochInRedis(), epochInTier, doubted, whole)))))
+                .compose(ports::compareCopy);
     }
 
     /** True if an owner has lost one of its two claims for good. A failover may give it Redis back, but never the tier. */

@@ -10,15 +10,16 @@ import io.vertx.core.Future;
 import io.vertx.core.Vertx;
 import java.util.concurrent.Callable;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Function;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Asks the tier whether a shard has had a later owner, after a change of Redis. Any thread. */
+/** Asks the tier whether a shard has had a later owner, after a change of Redis or while a replica lags. Any thread. */
 final class SuccessorCheck {
     private static final Logger LOG = LoggerFactory.getLogger(SuccessorCheck.class);
-    private static final String WORKERS = "tidemark-tier-claims";
+    static final String WORKERS = "tidemark-tier-claims";
 
     /** Longest wait for the tier with {@code cluster.unsafe_takeover}. */
     private static final long PATIENCE_MS = 2_000;
@@ -29,18 +30,32 @@ final class SuccessorCheck {
      * Waits for a listing. A time-out or a failure rules out no successor.
      *
      * @param term gives null until the owner may serve
+     * @param moves see {@link PrefixOwner.Witness#moveTo}
      */
-    static PrefixOwner.Witness strict(Vertx vertx, Supplier<@Nullable Term> term, Callable<ObjectStore> store) {
-        return hasChanged -> {
-            Term ours = term.get();
-            if (ours != null) {
-                return ask(vertx, () -> ours.isOver(store.call()));
+    static PrefixOwner.Witness strict(
+            Vertx vertx,
+            Supplier<@Nullable Term> term,
+            Callable<ObjectStore> store,
+            Function<String, Future<Void>> moves) {
+        return new PrefixOwner.Witness() {
+            @Override
+            public Future<Boolean> hasSuccessor(boolean hasChanged) {
+                Term ours = term.get();
+                if (ours != null) {
+                    return ask(vertx, () -> ours.isOver(store.call()));
+                }
+                // Without a change, the start lists the tier after its claim, or continues a term whose replicas don't
+                // lag.
+                return hasChanged
+                        ? Future.failedFuture(new LiveLogException(
+                                LiveLogException.Kind.NOT_NOW, "Redis has changed during the start"))
+                        : Future.succeededFuture(false);
             }
-            // A Redis that doesn't report its run has no voucher, so this start lists the tier after its claim anyway.
-            return hasChanged
-                    ? Future.failedFuture(
-                            new LiveLogException(LiveLogException.Kind.NOT_NOW, "Redis has changed during the start"))
-                    : Future.succeededFuture(false);
+
+            @Override
+            public Future<Void> moveTo(String run) {
+                return moves.apply(run);
+            }
         };
     }
 

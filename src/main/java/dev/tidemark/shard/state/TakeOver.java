@@ -10,6 +10,7 @@ import dev.tidemark.archive.shared.SharedQueue;
 import dev.tidemark.catalog.FormatGate;
 import dev.tidemark.catalog.RecordText;
 import dev.tidemark.catalog.StreamRecord;
+import dev.tidemark.event.StoredFormat;
 import dev.tidemark.event.id.Generation;
 import dev.tidemark.event.id.Position;
 import dev.tidemark.event.id.StreamId;
@@ -24,6 +25,7 @@ import dev.tidemark.shard.interim.Voucher;
 import dev.tidemark.shard.recovery.Evidence;
 import dev.tidemark.shard.storage.FromRedis;
 import dev.tidemark.shard.storage.WithEnds;
+import dev.tidemark.tier.ReservationCopy;
 import dev.tidemark.tier.Restore;
 import dev.tidemark.tier.StopMark;
 import dev.tidemark.tier.StoreUrl;
@@ -47,6 +49,7 @@ import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Function;
+import java.util.function.Supplier;
 import java.util.function.UnaryOperator;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -161,6 +164,10 @@ public final class TakeOver {
         StreamRecords records = new StreamRecords(data.archive(), machine.disk());
         LiveLogParts live = claiming.live.result();
         AtomicBoolean mayCreate = new AtomicBoolean(claiming.reserved.result().isEmpty());
+        ReservationCopies copies = claiming.copies;
+        Supplier<Future<Void>> beginCopies = () -> copies.hasBegun() || tenure.isUnsafe()
+                ? Future.succeededFuture()
+                : formats.begin(StoredFormat.TERMS).onSuccess(begun -> copies.begin());
         Interim interim = claiming.interim;
         if (interim != null) {
             Found nothing = new Found(
@@ -177,12 +184,19 @@ public final class TakeOver {
                             Set.of(),
                             Position.ZERO));
             return new ClusterState(
-                    vertx, nothing, interim.gate(formats), mayCreate, ground -> new FromRedis(ground, interim));
+                    vertx,
+                    nothing,
+                    interim.gate(formats),
+                    mayCreate,
+                    copies,
+                    beginCopies,
+                    ground -> new FromRedis(ground, interim));
         }
         Found.Young young = Objects.requireNonNull(claiming.young);
         StreamRecords.Listing folders = Objects.requireNonNull(claiming.folders);
         Found found = new Found(data, live, records, folders, archive(data), claiming.owner.result(), claims, young);
-        return new ClusterState(vertx, found, formats, mayCreate, ground -> new WithEnds(ground, epoch, note()));
+        return new ClusterState(
+                vertx, found, formats, mayCreate, copies, beginCopies, ground -> new WithEnds(ground, epoch, note()));
     }
 
     private String note() {
@@ -203,7 +217,13 @@ public final class TakeOver {
     /** True if the start or the running shard waits for the tier, or if the start has failed for want of it. Any thread. */
     public boolean waitsForTier() {
         Claiming claiming = claimed;
-        return wait.waits() || (claiming != null && claiming.liveLog.waitsForTier());
+        return wait.waits() || (claiming != null && (claiming.liveLog.waitsForTier() || claiming.copies.waits()));
+    }
+
+    /** True if the tier has shown that the shard has left this run of Redis. An interim owner may learn that while it serves. Any thread. */
+    public boolean isOnLeftRun() {
+        Claiming claiming = claimed;
+        return claiming != null && claiming.isOnLeftRun;
     }
 
     private boolean hasQueue() {
@@ -221,7 +241,11 @@ public final class TakeOver {
     private LiveLog liveLog(DataDirectory data) {
         PrefixOwner.Witness witness = tenure.isUnsafe()
                 ? SuccessorCheck.lenient(vertx, () -> hasSuccessor(data))
-                : SuccessorCheck.strict(vertx, () -> term, () -> machine.store(url()));
+                : SuccessorCheck.strict(
+                        vertx,
+                        () -> term,
+                        () -> machine.store(url()),
+                        run -> Objects.requireNonNull(claimed).copies.moveTo(run));
         return LiveLogParts.external(
                 machine, options.redis(), new PrefixOwner("shard", data.place(), epoch, tenure.leaseMs(), witness));
     }
@@ -296,11 +320,24 @@ public final class TakeOver {
         private volatile Future<Long> tierClaim = notAsked();
         private volatile @Nullable Interim interim;
 
+        private final ReservationCopies copies;
+        private volatile Future<LastReservation> last = notAsked();
+
+        /** The copy that the listing after our claim has shown, before we stored any. */
+        private volatile ReservationCopy copy = ReservationCopy.NONE;
+
+        /** Completes when the lease of an owner on another primary has run out. */
+        private volatile Future<?> leaseEnded = Future.succeededFuture();
+
+        private volatile boolean isAfterStop;
+        private volatile boolean isOnLeftRun;
+
         Claiming(DataDirectory data, LiveLog liveLog, boolean doubted) {
             this.doubted = doubted;
             this.data = data;
             this.liveLog = liveLog;
             voucher = new Voucher(liveLog.ends(), epoch);
+            copies = new ReservationCopies(machine, liveLog, () -> machine.store(url()), () -> term, data.path());
         }
 
         private static <T> Future<T> notAsked() {
@@ -343,7 +380,25 @@ public final class TakeOver {
             ends = isPrepared()
                     ? Future.succeededFuture(Map.of())
                     : liveLog.ends().all();
-            return Future.join(known, reserved, vouched, ends);
+            last = readLastReservation();
+            return Future.join(known, last, vouched, ends);
+        }
+
+        private Future<LastReservation> readLastReservation() {
+            Future<String> run = liveLog.ends().history();
+            Future<Long> redisMs = liveLog.timeMs();
+            return Future.all(reserved, run, redisMs).map(read -> {
+                LastReservation found = LastReservation.of(reserved.result(), run.result(), redisMs.result());
+                copies.follow(found);
+                beginCopiesIf(found.isCopied());
+                return found;
+            });
+        }
+
+        private void beginCopiesIf(boolean hasFormat) {
+            if (hasFormat && !tenure.isUnsafe()) {
+                copies.begin();
+            }
         }
 
         /** A shared queue changes all the time, so its copy is outdated unless nobody uploads. */
@@ -354,9 +409,15 @@ public final class TakeOver {
         @Override
         public Future<Long> tierClaim() {
             if (tierClaim.failed()) {
-                tierClaim = Succession.claimTier(this);
+                tierClaim = Succession.claimTier(this).recover(this::endTermIfLeft);
             }
             return tierClaim;
+        }
+
+        /** Without a voucher, no further owner continues the term on this run before it has asked the tier. */
+        private Future<Long> endTermIfLeft(Throwable failure) {
+            return (isOnLeftRun ? voucher.withdraw() : Future.succeededFuture())
+                    .transform(ended -> Future.failedFuture(failure));
         }
 
         @Override
@@ -364,17 +425,20 @@ public final class TakeOver {
             if (vouched.result().isPresent() && tenure.isUnsafe()) {
                 return Future.succeededFuture();
             }
-            TermNote last = vouched.result()
+            if (copies.hasBegun() && liveLog.replicas().lag()) {
+                return Future.failedFuture("this primary may have been replaced");
+            }
+            TermNote note = vouched.result()
                     .flatMap(left -> TermNote.parse(left.note()))
                     .orElse(null);
-            if (last == null) {
+            if (note == null) {
                 return Future.failedFuture("Redis names no term");
             }
             Future<Boolean> hasEnded =
-                    liveLog.predecessor().hasStopped() ? Future.succeededFuture(true) : refuses.apply(last.url());
+                    liveLog.predecessor().hasStopped() ? Future.succeededFuture(true) : refuses.apply(note.url());
             return hasEnded.compose(ended -> {
                 if (ended && term == null) {
-                    term = last.term().continuedBy(epoch, data.id());
+                    term = note.term().continuedBy(epoch, data.id());
                 }
                 return ended ? Future.succeededFuture() : Future.failedFuture("the last owner may only be paused");
             });
@@ -388,7 +452,8 @@ public final class TakeOver {
         @Override
         public Future<?> inheritVoucher() {
             wait.end();
-            if (tierClaim.succeeded() && tierClaim.result() > epochInRedis()) {
+            if (tierClaim.succeeded()
+                    && (tierClaim.result() > epochInRedis() || last.result().isOlderThan(copy))) {
                 vouched = Future.succeededFuture(Optional.empty());
             }
             return vouched.result()
@@ -406,11 +471,16 @@ public final class TakeOver {
                     ? Future.failedFuture("too many streams")
                     : claim.timeout(TIER_PATIENCE_MS, TimeUnit.MILLISECONDS);
             return soon.map(false)
-                    .recover(late -> vertx.executeBlocking(() -> {
-                        interim = new Interim(
-                                new EndTable(ends.result(), known.result().values()), liveLog, liveLog);
-                        return true;
-                    }));
+                    .recover(late -> isOnLeftRun
+                            ? Future.failedFuture(late)
+                            : vertx.executeBlocking(() -> {
+                                interim = new Interim(
+                                        new EndTable(
+                                                ends.result(), known.result().values()),
+                                        liveLog,
+                                        liveLog);
+                                return true;
+                            }));
         }
 
         @Override
@@ -418,6 +488,7 @@ public final class TakeOver {
             owner = vertx.executeBlocking(() -> owner(data));
             return owner.compose(ours -> TierStart.onWorker(vertx, () -> {
                 seen = ours.newest();
+                isAfterStop = ours.isNewestAStop() || (isAfterStop && ours.isNewestOurs());
                 // A claim whose request has failed may be stored, and would pass for that of a forgotten owner.
                 epochSeen = epochSeen >= 0 && ours.isNewestOurs() ? epochSeen : ours.newestShardEpoch();
                 return epochSeen;
@@ -433,14 +504,46 @@ public final class TakeOver {
 
         @Override
         public Future<?> claimTier(boolean mustBeUsed) {
-            return TierStart.onWorker(vertx, () -> {
+            return last.compose(found -> TierStart.onWorker(vertx, () -> {
                         if (mustBeUsed && seen.isEmpty()) {
                             throw noTier();
                         }
+                        // A claim would end the term of the owner on the other primary.
+                        refuseLeftRun(owner.result().newestCopy());
                         owner.result().succeed(seen);
-                        return owner.result().term();
+                        Term.Listed listed = owner.result().term().confirm(machine.store(url()));
+                        refuseLeftRun(listed.copy());
+                        return listed;
                     })
-                    .andThen(begun -> term = begun.succeeded() ? begun.result() : term);
+                    .compose(listed -> beginTerm(found, listed)));
+        }
+
+        private void refuseLeftRun(ReservationCopy newest) {
+            if (!isAfterStop && newest.hasLeft(copies.run())) {
+                isOnLeftRun = true;
+                throw ReservationCopies.leftRun();
+            }
+        }
+
+        private Future<Void> beginTerm(LastReservation found, Term.Listed listed) {
+            Term ours = owner.result().term();
+            beginCopiesIf(listed.format() >= StoredFormat.TERMS);
+            copy = listed.copy();
+            if (!tenure.isUnsafe() && !isAfterStop && found.mayHaveRival(copy)) {
+                leaseEnded = vertx.timer(PrefixOwner.LEASE_MS_MAX);
+            }
+            return copies.follow(found, copy, ours, isAfterStop).onSuccess(announced -> term = ours);
+        }
+
+        @Override
+        public Future<Evidence.Claims> compareCopy(Evidence.Claims claims) {
+            LastReservation found = last.result();
+            return leaseEnded.map(new Evidence.Claims(
+                    claims.epochInRedis(),
+                    claims.epochInTier(),
+                    claims.doubted() || found.isOlderThan(copy),
+                    claims.tierIsWhole(),
+                    copies.hasBegun() ? found.idsBelowMs(copy, machine.clock().wallMs()) : copy.highMs()));
         }
 
         @Override

@@ -20,6 +20,7 @@ import io.vertx.core.json.JsonObject;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -91,16 +92,33 @@ class TermsIT {
         return first;
     }
 
+    /** Gives Redis a replica that events wait for, and starts the first node. */
+    private ServerProcess startOwnerWithReplica() throws IOException {
+        addReplica();
+        cluster.with(Map.of("TIDEMARK_REDIS_REPLICAS", "1"));
+        ServerProcess first = startOwner();
+        await("the reservation is copied", () -> {
+            try (Stream<Path> claims = Files.list(cluster.tier().resolve("shard-0/owner"))) {
+                return claims.anyMatch(claim -> claim.toString().contains("reserved_"));
+            }
+        });
+        return first;
+    }
+
     private void restartRedis(Path files) throws IOException {
         redis.kill();
         redis = RedisProcess.start(files, redis.port());
         servers.add(redis);
     }
 
-    private void addSentinel() throws IOException {
+    private void addReplica() throws IOException {
         replica = RedisProcess.start("--replicaof", "127.0.0.1", Integer.toString(redis.port()));
         servers.add(replica);
         await("the replica follows", () -> replica.ask("INFO").toString().contains("master_link_status:up"));
+    }
+
+    private void addSentinel() throws IOException {
+        addReplica();
         sentinel = RedisProcess.startSentinel(redis);
         servers.add(sentinel);
         await(
@@ -253,6 +271,66 @@ class TermsIT {
         wake(first.pid());
         awaitServes(first);
         others.forEach(this::awaitServes);
+    }
+
+    // ---- replicas that lack events
+
+    private void promoteForNewNodes() {
+        replica.ask("REPLICAOF", "NO", "ONE");
+        cluster.with(Map.of("TIDEMARK_REDIS_URL", "redis://127.0.0.1:" + replica.port()));
+    }
+
+    /** Events are read after each append, so an owner that has lost its term would call a read complete without the other's. */
+    @Test
+    void anOwnerStaysWithTheOldPrimary() throws Exception {
+        ServerProcess first = startOwnerWithReplica();
+        promoteForNewNodes();
+        append(first, 5);
+        int beforeSecond = acknowledged.size();
+        ServerProcess second = cluster.node("second");
+        Waiting.await("both sides have had clients for a while")
+                .during(Duration.ofSeconds(15))
+                .pollInSameThread()
+                .until(() -> {
+                    Stream.of(first, second).forEach(this::serves);
+                    return acknowledged.size() > beforeSecond + 5;
+                });
+        assertFalse(serves(first));
+        assertTrue(first.log().stream().anyMatch(line -> line.contains("has gone on with another primary")));
+        awaitServes(second);
+    }
+
+    @Test
+    void aStaleReplicaIsPromotedWhileAllNodesAreKilled() throws Exception {
+        ServerProcess first = startOwnerWithReplica();
+        pause(replica.pid());
+        redis.ask("CLIENT", "KILL", "TYPE", "replica");
+        append(first, 20);
+        first.kill();
+        redis.kill();
+        wake(replica.pid());
+        promoteForNewNodes();
+        awaitServes(cluster.node("second"));
+    }
+
+    @Test
+    void withoutItsReplicaAndTheTierAShardWaits() throws Exception {
+        ServerProcess first = startOwnerWithReplica();
+        cluster.takeTier();
+        append(first, 3);
+        pause(replica.pid());
+        await(
+                "the shard reports its wait",
+                () -> first.api().get("/v1/cluster").text().contains("\"waits_for\":\"object storage"));
+        await("a refusal names the cause", () -> {
+            Api.Answer refused = first.api().append(STREAM, List.of("0"));
+            assertEquals(503, refused.status(), refused::text);
+            return refused.text().contains("object storage");
+        });
+        wake(replica.pid());
+        append(first, 3);
+        cluster.returnTier();
+        assertNoGap(first);
     }
 
     // ---- take-overs while the tier is unreachable

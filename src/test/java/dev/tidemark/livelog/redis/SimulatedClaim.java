@@ -32,19 +32,24 @@ public final class SimulatedClaim {
         Future<String> send(String text, Supplier<String> command);
 
         void endOthers();
+
+        /** The number of connected replicas. */
+        int replicas();
     }
 
     private final PrefixOwner owner;
+    private final Replicas replicas;
     private final Lease lease;
     /** Null if time stands still. */
     private final Vertx vertx;
 
     private Runnable endBeats = () -> {};
 
-    public SimulatedClaim(PrefixOwner owner, Vertx vertx, Clock clock) {
+    public SimulatedClaim(PrefixOwner owner, Replicas replicas, Vertx vertx, Clock clock) {
+        this.replicas = replicas;
         this.vertx = vertx;
         this.owner = owner;
-        lease = new Lease(owner, clock);
+        lease = new Lease(owner, replicas, clock);
     }
 
     /** Succeeds if the first connection may be used. */
@@ -64,7 +69,13 @@ public final class SimulatedClaim {
     }
 
     public Future<Void> beat(Link link) {
-        return lease.renew(() -> owner.beat(new Connection(link)));
+        Connection redis = new Connection(link);
+        return lease.beat(() -> owner.beat(redis), redis, Future::succeededFuture);
+    }
+
+    /** True if all replicas have the writes of a connection. */
+    public Future<Boolean> countReplicas(Link link) {
+        return replicas.count(new Connection(link));
     }
 
     /** @param beat calls {@link #beat} */
@@ -117,7 +128,7 @@ public final class SimulatedClaim {
         return owner.othersClaim();
     }
 
-    private final class Connection implements PrefixOwner.Commands {
+    private final class Connection implements PrefixOwner.Commands, Replicas.Commands {
         private final Link link;
 
         Connection(Link link) {
@@ -129,6 +140,16 @@ public final class SimulatedClaim {
                     ? Future.succeededFuture(command.get())
                     : Future.failedFuture(
                             new LiveLogException(LiveLogException.Kind.NOT_SENT, "the connection is closed"));
+        }
+
+        @Override
+        public Future<Integer> connected() {
+            return atOnce(link::replicas);
+        }
+
+        @Override
+        public Future<Integer> waitFor(int asked) {
+            return connected();
         }
 
         @Override

@@ -10,6 +10,7 @@ import dev.tidemark.keeper.KeeperStream;
 import dev.tidemark.keeper.KeeperWorld;
 import dev.tidemark.livelog.FakeLiveLog;
 import dev.tidemark.livelog.FakePrefix;
+import dev.tidemark.livelog.redis.SimulatedReplicas;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
 import java.util.ArrayDeque;
@@ -25,7 +26,7 @@ class EndNotesTest {
     private final KeeperStream stream = new KeeperWorld(Map.of()).stream();
     private final Queue<Promise<StreamEnd>> writes = new ArrayDeque<>();
     private final EndNotes notes = new EndNotes(
-            new FakePrefix(new FakeLiveLog(), new FakePrefix.Reported(), 1, null).ends(),
+            new FakePrefix(new FakeLiveLog(), new FakePrefix.Reported(), 1, SimulatedReplicas.none()).ends(),
             1,
             "",
             new HeldShard(),

@@ -5,7 +5,7 @@
  * an older copy. A term begins with an owner, unless that one serves without a claim and so continues the last term. A copy from within a
  * term hides the term's later events, so these are excused.
  *
- * Left out: time, ordinals, trims, late uploads, young streams, stop marks, repeated claims, two primaries, mixed releases,
+ * Left out: time, ordinals, trims, late uploads, young streams, stop marks, repeated claims, two primaries (see TwoPrimaries.pml), mixed releases,
  * cluster.unsafe_takeover, false gaps, and progress. Doubts and PrefixOwner.markLoss only add gaps, and are left out too. The lease is taken
  * as right. Each of these is one step: a fold with its upload, an owner's repair of Redis, and a start from its voucher or its restore on.
  *

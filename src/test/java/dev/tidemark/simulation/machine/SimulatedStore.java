@@ -1,5 +1,6 @@
 package dev.tidemark.simulation.machine;
 
+import dev.tidemark.event.StoredFormat;
 import dev.tidemark.runtime.Points;
 import dev.tidemark.tier.ObjectStore;
 import dev.tidemark.tier.StoreUrl;
@@ -44,7 +45,8 @@ record SimulatedStore(World world, SimulatedMachine machine, NavigableMap<String
     private void write(String request, Runnable change) throws IOException {
         machine.beforeWrite();
         reach();
-        if (request.matches(world.refusedWrites)) {
+        boolean beginsTerms = request.endsWith("_format-" + StoredFormat.TERMS);
+        if (request.matches(world.refusedWrites) || (beginsTerms && !world.allowsTerms)) {
             throw new IOException("the tier refuses " + request);
         }
         change.run();

@@ -62,6 +62,9 @@ public final class World {
     /** The same for the names of objects that are read. */
     public String refusedReads = "";
 
+    /** False while a cluster can't begin the copies of its reservations, as beside an older node. */
+    public boolean allowsTerms = true;
+
     /** Unless 0, the upload of a segment fails, and arrives so much later. */
     public long uploadsLateByMs;
 
@@ -86,6 +89,7 @@ public final class World {
         machineDice = new Dice(seed, "machines");
         holds = new Holds(this);
         time = new Scheduler(new Dice(seed, "tasks"), holds);
+        redisReports.clock = time;
         time.origins = this::comment;
         redis.delayBy(time::overNetwork);
         time.afterEachTask(this::look);

@@ -1,0 +1,321 @@
+package dev.tidemark.shard.state;
+
+import dev.tidemark.archive.data.ReservationFile;
+import dev.tidemark.archive.data.ReservationFile.Reservation;
+import dev.tidemark.event.StoredFormat;
+import dev.tidemark.keeper.IdReservation;
+import dev.tidemark.livelog.LiveLog;
+import dev.tidemark.livelog.LiveLogException;
+import dev.tidemark.livelog.redis.Replicas;
+import dev.tidemark.runtime.CallerContext;
+import dev.tidemark.runtime.Clock;
+import dev.tidemark.shard.Machine;
+import dev.tidemark.tier.ObjectStore;
+import dev.tidemark.tier.ReservationCopy;
+import dev.tidemark.tier.Term;
+import dev.tidemark.tier.sync.TierStart;
+import io.vertx.core.Future;
+import io.vertx.core.Vertx;
+import java.nio.file.Path;
+import java.util.Objects;
+import java.util.concurrent.Callable;
+import java.util.concurrent.TimeUnit;
+import java.util.function.BooleanSupplier;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Writes a shard's reservations of ids, so that the next owner knows a bound of our ids on whichever Redis it starts. Redis gets each
+ * reservation with a number. The tier gets a {@link ReservationCopy} before the ids are used, if
+ *
+ * <ul>
+ *   <li>a replica lacks the reservation, or may lack its events,
+ *   <li>Redis has a new run, or
+ *   <li>H is so far ahead of Redis's clock that this clock wouldn't bound a loss.
+ * </ul>
+ *
+ * Copies begin with {@link StoredFormat#TERMS}. Any thread; one reservation at a time.
+ */
+final class ReservationCopies implements Replicas.Witness {
+    /** Longest wait of a reservation for its copy. The requests go on. */
+    private static final long PATIENCE_MS = 2_000;
+
+    /** Pause after a copy that has failed. */
+    private static final long RETRY_MS = 500;
+
+    /** Time in which the stripes reconnect to a new run. Only their fences show a loss there, once Redis has our next number. */
+    private static final long FENCES_MS = 500;
+
+    /** Most that H's steps shrink for a clock that is ahead. A node gives up its shards a second later. */
+    private static final long CLOCK_LEAD_MS_MAX = 4_000;
+
+    /** The numbers of a term begin at that of its claim, times this. So owners on two primaries never use the same. */
+    private static final long NUMBERS_PER_CLAIM = 1L << 30;
+
+    private final Vertx vertx;
+    private final Clock clock;
+    private final LiveLog liveLog;
+    private final Callable<ObjectStore> store;
+    private final Supplier<@Nullable Term> term;
+    private final Path data;
+
+    private volatile boolean hasBegun;
+    private volatile long clockLeadMs;
+    private volatile Future<?> lastCopy = Future.succeededFuture();
+    private volatile boolean waits;
+    private volatile @Nullable Serving serving;
+
+    /** True if the last reservation says that only this Redis has the events. */
+    private volatile boolean isUnreplicated;
+
+    /** True if the tier has that reservation too. A replica then shows the next owner a loss, with it or without it. */
+    private volatile boolean isRecorded;
+
+    // Guarded by this.
+    private long number;
+    private long confirmedNumber;
+    private long confirmedHighMs;
+    private long moves;
+    private long requests;
+    private String run = "";
+    private long movedNs;
+    private boolean mayReturn;
+    private boolean hasEnded;
+
+    /** True unless the tier has a reservation that was written to this run. */
+    private boolean isNewRun = true;
+
+    private record Serving(IdReservation ids, BooleanSupplier isCutOff) {}
+
+    /** @param term gives null until the owner may serve */
+    ReservationCopies(
+            Machine machine, LiveLog liveLog, Callable<ObjectStore> store, Supplier<@Nullable Term> term, Path data) {
+        vertx = machine.vertx();
+        clock = machine.clock();
+        this.liveLog = liveLog;
+        this.store = store;
+        this.term = term;
+        this.data = data;
+    }
+
+    // ---- the start
+
+    /** Goes on from the reservation in Redis. */
+    synchronized void follow(LastReservation found) {
+        number = found.number();
+        confirmedNumber = number;
+        run = found.run();
+        isNewRun = !found.isCopied();
+        noteTime(found.redisMs());
+    }
+
+    /**
+     * Goes on from the copy that a listing after our claim has shown, and announces our run unless that copy does.
+     *
+     * @param isAfterStop true if no owner serves, so that we may return to a run that was left
+     */
+    Future<Void> follow(LastReservation found, ReservationCopy copy, Term ours, boolean isAfterStop) {
+        synchronized (this) {
+            number = Math.max(number, copy.number());
+            confirmedNumber = Math.max(confirmedNumber, copy.number());
+            mayReturn = isAfterStop;
+            isNewRun |= !copy.exists() || found.mayHaveRival(copy);
+        }
+        return hasBegun && (!copy.exists() || found.mayHaveRival(copy)) ? announce(ours) : Future.succeededFuture();
+    }
+
+    /** Comes once the cluster has the format. */
+    void begin() {
+        hasBegun = true;
+        liveLog.replicas().reportTo(this);
+    }
+
+    boolean hasBegun() {
+        return hasBegun;
+    }
+
+    /** From now on, appends wait for a copy, and a reservation is written again once it is outdated. */
+    void serve(IdReservation ids, BooleanSupplier isCutOff) {
+        serving = new Serving(ids, isCutOff);
+    }
+
+    // ---- runs of Redis
+
+    /** See {@link dev.tidemark.livelog.redis.PrefixOwner.Witness#moveTo}. */
+    Future<Void> moveTo(String next) {
+        synchronized (this) {
+            if (!next.equals(run)) {
+                liveLog.replicas().changePrimary();
+            }
+            run = next;
+            isNewRun = true;
+        }
+        Future<Void> moved = hasBegun ? announce(Objects.requireNonNull(term.get())) : Future.succeededFuture();
+        return moved.onSuccess(stored -> noteMove());
+    }
+
+    /** The run of Redis that the owner uses, or is about to use. */
+    synchronized String run() {
+        return run;
+    }
+
+    private synchronized void noteMove() {
+        movedNs = clock.monotonicNs();
+    }
+
+    /** Repeats a number that Redis has confirmed. So a Redis that has lost nothing shows no loss, and needs no write. */
+    private synchronized Future<Void> announce(Term ours) {
+        return copy(ours, confirmedNumber, ++moves, confirmedHighMs);
+    }
+
+    static LiveLogException leftRun() {
+        return new LiveLogException(
+                LiveLogException.Kind.NOT_NOW,
+                "the shard has gone on with another primary since it used this Redis. Let redis.url lead to that one,"
+                        + " or restart this Redis if it is the only primary");
+    }
+
+    // ---- reservations
+
+    /** The text of the last reservation, for a hand-over. A later one could overtake it in Redis, and leave its copy for a sign of a loss. */
+    synchronized String last(String text) {
+        hasEnded = true;
+        return numbered(text);
+    }
+
+    /** The text of a reservation for Redis, with the next number. */
+    synchronized String numbered(String text) {
+        Term ours = term.get();
+        number = Math.max(number, ours == null ? 0 : ours.number() * NUMBERS_PER_CLAIM) + 1;
+        return LastReservation.numbered(text, number, hasBegun);
+    }
+
+    /**
+     * Completes when the ids may be used. Only once the copies have begun.
+     *
+     * @param mayCreate see {@link LiveLog#reserveAndCount}
+     * @param onWritten runs when Redis has the reservation
+     */
+    Future<Void> write(Reservation reservation, String text, boolean mayCreate, Runnable onWritten) {
+        boolean isReplicated = ReservationFile.REPLICATED.equals(reservation.redisRunId());
+        String numbered;
+        long written;
+        synchronized (this) {
+            if (hasEnded || awaitsFences()) {
+                return Future.failedFuture(hasEnded ? "the shard has left" : "the streams reconnect to Redis");
+            }
+            numbered = numbered(text);
+            written = number;
+        }
+        if (isReplicated) {
+            isRecorded = false;
+        }
+        Future<Long> redisMs = liveLog.timeMs().onSuccess(this::noteTime);
+        return liveLog.reserveAndCount(numbered, mayCreate)
+                .compose(onAllReplicas -> {
+                    onWritten.run();
+                    isUnreplicated = !isReplicated;
+                    return redisMs.map(
+                            nowMs -> !onAllReplicas || reservation.highMs() > nowMs + IdReservation.LEAD_MS_MAX);
+                })
+                .compose(isNeeded -> copyIf(isNeeded, written, reservation.highMs()))
+                .onSuccess(isCopied -> isRecorded = isCopied && !isReplicated)
+                .mapEmpty();
+    }
+
+    private boolean awaitsFences() {
+        Serving shard = serving;
+        return shard != null
+                && isNewRun
+                && clock.monotonicNs() - movedNs < TimeUnit.MILLISECONDS.toNanos(FENCES_MS)
+                && shard.isCutOff.getAsBoolean();
+    }
+
+    private void noteTime(long redisMs) {
+        clockLeadMs = Math.max(0, Math.min(CLOCK_LEAD_MS_MAX, clock.wallMs() - redisMs));
+    }
+
+    /** See {@link IdReservation.Store#clockLeadMs}. */
+    long clockLeadMs() {
+        return hasBegun ? clockLeadMs : 0;
+    }
+
+    /** True if a copy was made. One that hangs keeps further ones from piling up. */
+    private synchronized Future<Boolean> copyIf(boolean isNeeded, long written, long highMs) {
+        confirmedNumber = written;
+        confirmedHighMs = highMs;
+        if (!isNeeded && !isNewRun) {
+            waits = false;
+            return Future.succeededFuture(false);
+        }
+        long movesBefore = moves;
+        Future<?> copied = Future.failedFuture("no response yet");
+        if (lastCopy.isComplete()) {
+            lastCopy = copy(Objects.requireNonNull(term.get()), written, 0, highMs);
+            copied = lastCopy.timeout(PATIENCE_MS, TimeUnit.MILLISECONDS);
+        }
+        return copied.transform(ended -> {
+            waits = ended.failed();
+            return ended.succeeded()
+                    ? Future.succeededFuture(noteCopy(movesBefore))
+                    : vertx.timer(RETRY_MS)
+                            .transform(passed -> Future.failedFuture("object storage must record that first: "
+                                    + ended.cause().getMessage()));
+        });
+    }
+
+    private synchronized boolean noteCopy(long movesBefore) {
+        isNewRun = moves != movesBefore;
+        mayReturn = false;
+        return true;
+    }
+
+    /** Called with the lock, so that copies are ordered as their runs are. */
+    private Future<Void> copy(Term ours, long ofNumber, long ofMoves, long highMs) {
+        String present = run;
+        boolean isAnyRunFit = mayReturn;
+        Path scratch = data.resolve("reserved-" + ++requests + ".part");
+        Callable<Term> requested = () -> {
+            ours.store(
+                    store.call(),
+                    newest -> {
+                        if (newest.hasLeft(present) && !isAnyRunFit) {
+                            throw leftRun();
+                        }
+                        long boundMs = ofMoves == 0 ? highMs : Math.max(highMs, newest.highMs());
+                        return newest.next(ours, ofNumber, ofMoves, boundMs, present);
+                    },
+                    scratch);
+            return ours;
+        };
+        return CallerContext.of(vertx)
+                .here(TierStart.onWorker(vertx, SuccessorCheck.WORKERS, requested))
+                .mapEmpty();
+    }
+
+    /** True if appends wait for a copy that has failed. */
+    boolean waits() {
+        return waits && (liveLog.replicas().lag() || isNewRun());
+    }
+
+    private synchronized boolean isNewRun() {
+        return isNewRun;
+    }
+
+    // ---- for the replicas
+
+    @Override
+    public void counted() {
+        Serving shard = serving;
+        Replicas replicas = liveLog.replicas();
+        if (shard != null && (isNewRun() || (replicas.lag() ? !isRecorded : isUnreplicated && replicas.haveAll()))) {
+            shard.ids.raise(0);
+        }
+    }
+
+    /** A start acknowledges nothing, and writes to Redis before its first reservation. */
+    @Override
+    public boolean allowsAppends() {
+        return isRecorded || serving == null;
+    }
+}

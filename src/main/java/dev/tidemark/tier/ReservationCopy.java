@@ -1,0 +1,112 @@
+package dev.tidemark.tier;
+
+import java.nio.charset.StandardCharsets;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Locale;
+import java.util.UUID;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+
+/**
+ * The tier's copy of a shard's reservation of ids, with the run of Redis that the owner uses. All of it is in the name of an object beside the
+ * claims, so one listing shows both. The highest name counts.
+ *
+ * <pre>
+ * owner/reserved_&lt;claim&gt;_&lt;number&gt;_&lt;moves&gt;_&lt;H&gt;_&lt;run&gt;.&lt;earlier run&gt;…
+ * </pre>
+ *
+ * @param claim number of the writer's claim. It comes first, because the copy of an earlier owner may arrive late
+ * @param number rises with each reservation. A Redis with a lower one has lost data
+ * @param moves 0 unless the copy only announces a new run, and repeats an earlier number
+ * @param highMs H: the owner gives no id at or above this time without a further copy, unless all replicas have the higher H
+ * @param runs digests of the present run, and then of the last runs that owners have left
+ */
+public record ReservationCopy(long claim, long number, long moves, long highMs, List<String> runs) {
+    public static final ReservationCopy NONE = new ReservationCopy(0, 0, 0, 0, List.of());
+
+    private static final String PREFIX = TierOwner.OWNERS + "reserved_";
+    private static final Pattern NAME =
+            Pattern.compile(PREFIX + "(\\d{18})_(\\d{18})_(\\d{18})_(\\d{18})_([0-9a-f.-]*)");
+
+    /** So many runs fit into a file name. */
+    private static final int RUNS_MAX = 6;
+
+    private static final int DIGEST_LENGTH = 10;
+
+    static boolean isCopy(String name) {
+        return name.startsWith(PREFIX);
+    }
+
+    /** The copy that counts in a listing of the claims; {@link #NONE} if there is none. */
+    static ReservationCopy newestIn(List<ObjectStore.Stored> listing) {
+        ReservationCopy newest = NONE;
+        for (ObjectStore.Stored object : listing) {
+            Matcher name = NAME.matcher(object.name());
+            if (name.matches()) {
+                newest = new ReservationCopy(
+                        Long.parseLong(name.group(1)),
+                        Long.parseLong(name.group(2)),
+                        Long.parseLong(name.group(3)),
+                        Long.parseLong(name.group(4)),
+                        List.of(name.group(5).split("\\.", -1)));
+            }
+        }
+        return newest;
+    }
+
+    String name() {
+        return String.format(
+                Locale.ROOT,
+                "%s%018d_%018d_%018d_%018d_%s",
+                PREFIX,
+                claim,
+                number,
+                moves,
+                highMs,
+                String.join(".", runs));
+    }
+
+    public boolean exists() {
+        return !runs.isEmpty();
+    }
+
+    /** @param run see {@code StoredEnds.history} */
+    public boolean isOn(String run) {
+        return exists() && runs.get(0).equals(digest(run));
+    }
+
+    /** True if an owner has gone on from this run to another one. That owner may still serve there, without a look at the tier. */
+    public boolean hasLeft(String run) {
+        return !run.isEmpty() && runs.indexOf(digest(run)) > 0;
+    }
+
+    /** The copy that follows this one. */
+    public ReservationCopy next(Term term, long ofNumber, long ofMoves, long ofHighMs, String run) {
+        String present = digest(run);
+        // A process forgets after an hour that it was promoted, and then reports its first run again.
+        Stream<String> left = runs.stream().filter(other -> !process(other).equals(process(present)));
+        return new ReservationCopy(
+                Math.max(claim, term.number()),
+                ofNumber,
+                ofMoves,
+                ofHighMs,
+                Stream.concat(Stream.of(present), left).limit(RUNS_MAX).toList());
+    }
+
+    /** Shortens each part of a run: the id of the process, and that of the primary which it has followed. */
+    private static String digest(String run) {
+        return Arrays.stream(run.split("-", 2))
+                .map(part -> UUID.nameUUIDFromBytes(part.getBytes(StandardCharsets.UTF_8))
+                        .toString()
+                        .replace("-", "")
+                        .substring(0, DIGEST_LENGTH))
+                .collect(Collectors.joining("-"));
+    }
+
+    private static String process(String digest) {
+        return digest.split("-", 2)[0];
+    }
+}
