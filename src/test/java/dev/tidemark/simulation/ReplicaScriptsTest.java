@@ -161,6 +161,23 @@ class ReplicaScriptsTest {
         });
     }
 
+    @Test
+    void aBackupOfAnEarlierRunShowsItsLoss() throws Exception {
+        play(CLUSTER, FOLDERS, s -> {
+            begin(s);
+            Runnable backup = s.world.saveRedis();
+            s.world.saveRedis().run();
+            s.run(3_000);
+            s.world.refusedWrites = "put s/.*seg";
+            Position lost = s.append("s", "lost");
+            s.kill();
+            backup.run();
+            s.world.refusedWrites = "";
+            s.start();
+            assertAnnounced(s, List.of(lost));
+        });
+    }
+
     // ---- no false gaps
 
     @ParameterizedTest
