@@ -25,7 +25,6 @@ import dev.tidemark.shard.interim.Voucher;
 import dev.tidemark.shard.recovery.Evidence;
 import dev.tidemark.shard.storage.FromRedis;
 import dev.tidemark.shard.storage.WithEnds;
-import dev.tidemark.tier.ReservationCopy;
 import dev.tidemark.tier.Restore;
 import dev.tidemark.tier.StopMark;
 import dev.tidemark.tier.StoreUrl;
@@ -223,7 +222,7 @@ public final class TakeOver {
     /** True if the tier has shown that the shard has left this run of Redis. An interim owner may learn that while it serves. Any thread. */
     public boolean isOnLeftRun() {
         Claiming claiming = claimed;
-        return claiming != null && claiming.isOnLeftRun;
+        return claiming != null && claiming.check.isOnLeftRun();
     }
 
     private boolean hasQueue() {
@@ -321,16 +320,8 @@ public final class TakeOver {
         private volatile @Nullable Interim interim;
 
         private final ReservationCopies copies;
-        private volatile Future<LastReservation> last = notAsked();
-
-        /** The copy that the listing after our claim has shown, before we stored any. */
-        private volatile ReservationCopy copy = ReservationCopy.NONE;
-
-        /** Completes when the lease of an owner on another primary has run out. */
-        private volatile Future<?> leaseEnded = Future.succeededFuture();
-
-        private volatile boolean isAfterStop;
-        private volatile boolean isOnLeftRun;
+        private final CopyCheck check;
+        private volatile Future<?> reservationRead = notAsked();
 
         Claiming(DataDirectory data, LiveLog liveLog, boolean doubted) {
             this.doubted = doubted;
@@ -338,6 +329,7 @@ public final class TakeOver {
             this.liveLog = liveLog;
             voucher = new Voucher(liveLog.ends(), epoch);
             copies = new ReservationCopies(machine, liveLog, () -> machine.store(url()), () -> term, data.path());
+            check = new CopyCheck(machine, liveLog, copies, tenure.isUnsafe());
         }
 
         private static <T> Future<T> notAsked() {
@@ -380,25 +372,8 @@ public final class TakeOver {
             ends = isPrepared()
                     ? Future.succeededFuture(Map.of())
                     : liveLog.ends().all();
-            last = readLastReservation();
-            return Future.join(known, last, vouched, ends);
-        }
-
-        private Future<LastReservation> readLastReservation() {
-            Future<String> run = liveLog.ends().history();
-            Future<Long> redisMs = liveLog.timeMs();
-            return Future.all(reserved, run, redisMs).map(read -> {
-                LastReservation found = LastReservation.of(reserved.result(), run.result(), redisMs.result());
-                copies.follow(found);
-                beginCopiesIf(found.isCopied());
-                return found;
-            });
-        }
-
-        private void beginCopiesIf(boolean hasFormat) {
-            if (hasFormat && !tenure.isUnsafe()) {
-                copies.begin();
-            }
+            reservationRead = check.readRedis(reserved);
+            return Future.join(known, reservationRead, vouched, ends);
         }
 
         /** A shared queue changes all the time, so its copy is outdated unless nobody uploads. */
@@ -416,7 +391,7 @@ public final class TakeOver {
 
         /** Without a voucher, no further owner continues the term on this run before it has asked the tier. */
         private Future<Long> endTermIfLeft(Throwable failure) {
-            return (isOnLeftRun ? voucher.withdraw() : Future.succeededFuture())
+            return (check.isOnLeftRun() ? voucher.withdraw() : Future.succeededFuture())
                     .transform(ended -> Future.failedFuture(failure));
         }
 
@@ -425,7 +400,7 @@ public final class TakeOver {
             if (vouched.result().isPresent() && tenure.isUnsafe()) {
                 return Future.succeededFuture();
             }
-            if (copies.hasBegun() && liveLog.replicas().lag()) {
+            if (check.needsTier()) {
                 return Future.failedFuture("this primary may have been replaced");
             }
             TermNote note = vouched.result()
@@ -452,8 +427,7 @@ public final class TakeOver {
         @Override
         public Future<?> inheritVoucher() {
             wait.end();
-            if (tierClaim.succeeded()
-                    && (tierClaim.result() > epochInRedis() || last.result().isOlderThan(copy))) {
+            if (tierClaim.succeeded() && (tierClaim.result() > epochInRedis() || check.seesLoss())) {
                 vouched = Future.succeededFuture(Optional.empty());
             }
             return vouched.result()
@@ -471,7 +445,7 @@ public final class TakeOver {
                     ? Future.failedFuture("too many streams")
                     : claim.timeout(TIER_PATIENCE_MS, TimeUnit.MILLISECONDS);
             return soon.map(false)
-                    .recover(late -> isOnLeftRun
+                    .recover(late -> check.isOnLeftRun()
                             ? Future.failedFuture(late)
                             : vertx.executeBlocking(() -> {
                                 interim = new Interim(
@@ -488,7 +462,6 @@ public final class TakeOver {
             owner = vertx.executeBlocking(() -> owner(data));
             return owner.compose(ours -> TierStart.onWorker(vertx, () -> {
                 seen = ours.newest();
-                isAfterStop = ours.isNewestAStop() || (isAfterStop && ours.isNewestOurs());
                 // A claim whose request has failed may be stored, and would pass for that of a forgotten owner.
                 epochSeen = epochSeen >= 0 && ours.isNewestOurs() ? epochSeen : ours.newestShardEpoch();
                 return epochSeen;
@@ -504,46 +477,24 @@ public final class TakeOver {
 
         @Override
         public Future<?> claimTier(boolean mustBeUsed) {
-            return last.compose(found -> TierStart.onWorker(vertx, () -> {
+            return reservationRead
+                    .compose(read -> TierStart.onWorker(vertx, () -> {
                         if (mustBeUsed && seen.isEmpty()) {
                             throw noTier();
                         }
-                        // A claim would end the term of the owner on the other primary.
-                        refuseLeftRun(owner.result().newestCopy());
+                        check.beforeClaim(owner.result());
                         owner.result().succeed(seen);
-                        Term.Listed listed = owner.result().term().confirm(machine.store(url()));
-                        refuseLeftRun(listed.copy());
-                        return listed;
-                    })
-                    .compose(listed -> beginTerm(found, listed)));
-        }
-
-        private void refuseLeftRun(ReservationCopy newest) {
-            if (!isAfterStop && newest.hasLeft(copies.run())) {
-                isOnLeftRun = true;
-                throw ReservationCopies.leftRun();
-            }
-        }
-
-        private Future<Void> beginTerm(LastReservation found, Term.Listed listed) {
-            Term ours = owner.result().term();
-            beginCopiesIf(listed.format() >= StoredFormat.TERMS);
-            copy = listed.copy();
-            if (!tenure.isUnsafe() && !isAfterStop && found.mayHaveRival(copy)) {
-                leaseEnded = vertx.timer(PrefixOwner.LEASE_MS_MAX);
-            }
-            return copies.follow(found, copy, ours, isAfterStop).onSuccess(announced -> term = ours);
+                        return owner.result().term().confirm(machine.store(url()));
+                    }))
+                    .compose(listed -> {
+                        Term ours = owner.result().term();
+                        return check.afterClaim(ours, listed).onSuccess(announced -> term = ours);
+                    });
         }
 
         @Override
         public Future<Evidence.Claims> compareCopy(Evidence.Claims claims) {
-            LastReservation found = last.result();
-            return leaseEnded.map(new Evidence.Claims(
-                    claims.epochInRedis(),
-                    claims.epochInTier(),
-                    claims.doubted() || found.isOlderThan(copy),
-                    claims.tierIsWhole(),
-                    copies.hasBegun() ? found.idsBelowMs(copy, machine.clock().wallMs()) : copy.highMs()));
+            return check.addTo(claims);
         }
 
         @Override

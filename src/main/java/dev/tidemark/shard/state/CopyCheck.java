@@ -1,0 +1,109 @@
+package dev.tidemark.shard.state;
+
+import dev.tidemark.event.StoredFormat;
+import dev.tidemark.livelog.LiveLog;
+import dev.tidemark.livelog.redis.PrefixOwner;
+import dev.tidemark.shard.Machine;
+import dev.tidemark.shard.recovery.Evidence;
+import dev.tidemark.tier.ReservationCopy;
+import dev.tidemark.tier.Term;
+import dev.tidemark.tier.TierOwner;
+import io.vertx.core.Future;
+
+/**
+ * A take-over's comparison of the reservation in Redis with its copy in the tier. It finds a loss, refuses a run of Redis that the shard has
+ * left, and waits out the lease of an owner on another primary. Its steps never overlap; any thread reads.
+ */
+final class CopyCheck {
+    private final Machine machine;
+    private final LiveLog liveLog;
+    private final ReservationCopies copies;
+    private final boolean isUnsafe;
+
+    private volatile LastReservation found = LastReservation.of("", "", 0);
+
+    /** The copy that the listing after our claim has shown. */
+    private volatile ReservationCopy copy = ReservationCopy.NONE;
+
+    private volatile Future<?> leaseEnded = Future.succeededFuture();
+
+    /** True if the last owner has ended its term in the tier, so that nobody serves. */
+    private volatile boolean isAfterStop;
+
+    private volatile boolean isOnLeftRun;
+
+    /** @param isUnsafe {@code cluster.unsafe_takeover}: the copies of others count, but we store none and never wait */
+    CopyCheck(Machine machine, LiveLog liveLog, ReservationCopies copies, boolean isUnsafe) {
+        this.machine = machine;
+        this.liveLog = liveLog;
+        this.copies = copies;
+        this.isUnsafe = isUnsafe;
+    }
+
+    /** @param reserved the text of the reservation */
+    Future<?> readRedis(Future<String> reserved) {
+        Future<String> run = liveLog.ends().history();
+        Future<Long> redisMs = liveLog.timeMs();
+        return Future.all(reserved, run, redisMs).andThen(read -> {
+            if (read.succeeded()) {
+                found = LastReservation.of(reserved.result(), run.result(), redisMs.result());
+                copies.follow(found);
+                beginCopiesIf(found.isCopied());
+            }
+        });
+    }
+
+    private void beginCopiesIf(boolean hasFormat) {
+        if (hasFormat && !isUnsafe) {
+            copies.begin();
+        }
+    }
+
+    /** True if only the tier can show that this primary hasn't been replaced. */
+    boolean needsTier() {
+        return copies.hasBegun() && liveLog.replicas().lag();
+    }
+
+    /** Takes the listing before our claim. A claim from a run that was left would end the term of the rightful owner. */
+    void beforeClaim(TierOwner listed) {
+        isAfterStop = listed.isNewestAStop() || (isAfterStop && listed.isNewestOurs());
+        refuseLeftRun(listed.newestCopy());
+    }
+
+    /** Takes the listing after our claim, and announces our run if it is new. */
+    Future<Void> afterClaim(Term ours, Term.Listed listed) {
+        refuseLeftRun(listed.copy());
+        beginCopiesIf(listed.format() >= StoredFormat.TERMS);
+        copy = listed.copy();
+        if (!isUnsafe && !isAfterStop && found.mayHaveRival(copy)) {
+            leaseEnded = machine.vertx().timer(PrefixOwner.LEASE_MS_MAX);
+        }
+        return copies.follow(found, copy, ours, isAfterStop);
+    }
+
+    private void refuseLeftRun(ReservationCopy newest) {
+        if (!isAfterStop && newest.hasLeft(copies.run())) {
+            isOnLeftRun = true;
+            throw ReservationCopies.leftRun();
+        }
+    }
+
+    boolean isOnLeftRun() {
+        return isOnLeftRun;
+    }
+
+    /** True if the tier has a reservation that Redis lacks. */
+    boolean seesLoss() {
+        return found.isOlderThan(copy);
+    }
+
+    /** See {@link Succession.Ports#compareCopy}. */
+    Future<Evidence.Claims> addTo(Evidence.Claims claims) {
+        return leaseEnded.map(new Evidence.Claims(
+                claims.epochInRedis(),
+                claims.epochInTier(),
+                claims.doubted() || seesLoss(),
+                claims.tierIsWhole(),
+                copies.hasBegun() ? found.idsBelowMs(copy, machine.clock().wallMs()) : copy.highMs()));
+    }
+}
