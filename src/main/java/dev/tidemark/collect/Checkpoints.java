@@ -71,13 +71,13 @@ final class Checkpoints {
     void storeIfDue(Positions positions, Position lastCopy, BooleanSupplier isCurrent) {
         long nowNs = ports.clock().monotonicNs();
         boolean isDue = nowNs - dueNs >= 0
-                || collection.checkpointWanted.isAfter(collection.prunableThrough())
+                || collection.pruning.checkpointWanted.isAfter(collection.prunableThrough())
                 || newBytes > Math.max(BYTES_MIN, SIZES_MIN * Checkpoint.ENTRY_BYTES * positions.size());
         if (isStoring || !isDue || !lastCopy.isAfter(collection.prunableThrough())) {
             return;
         }
         isStoring = true;
-        collection.checkpointWanted = Position.ZERO;
+        collection.pruning.checkpointWanted = Position.ZERO;
         newBytes = 0;
         Checkpoint next = new Checkpoint(collection.id().generation(), lastCopy, nowNs, positions.copy());
         keep(collection, lastCopy, isCurrent)
@@ -101,8 +101,8 @@ final class Checkpoints {
         return append(journal, next, 0)
                 .compose(last -> keep(journal, last, isCurrent))
                 .onSuccess(kept -> {
-                    journal.cutAt(outdated);
-                    collection.checkpointAt(next.through());
+                    journal.pruning.cutAt(outdated);
+                    collection.pruning.checkpointAt(next.through());
                 });
     }
 

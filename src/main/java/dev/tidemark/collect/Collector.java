@@ -151,7 +151,7 @@ final class Collector {
 
     Future<Void> beforeDeletion(KeeperStream source) {
         if (source.settings().acceptanceWindowMs() > 0) {
-            source.endWindow();
+            source.folding.endWindow();
         }
         source.open().onComplete(opened -> wake());
         backlog.add(source.name());

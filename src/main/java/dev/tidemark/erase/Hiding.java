@@ -76,7 +76,7 @@ public final class Hiding implements EraseCalls {
     @Override
     public Future<Void> erased(StreamId id) {
         return of(id, head -> {
-            head.countErasure();
+            head.erasing.countOne();
             Problem doubt = ports.streams().doubtOfOwner();
             return doubt == null ? Future.succeededFuture() : Future.failedFuture(doubt);
         });
@@ -215,7 +215,7 @@ public final class Hiding implements EraseCalls {
         if (looks == 0) {
             throw Problem.unavailable(Problem.Stored.NO, "the collection hasn't stored its progress yet; try again");
         }
-        stream.checkpointWanted = copy;
+        stream.pruning.checkpointWanted = copy;
         KeeperStream checkpoints = ports.streams().find(stream.name().checkpoints());
         return Future.all(
                         ports.here().store(stream),
@@ -232,7 +232,7 @@ public final class Hiding implements EraseCalls {
             throw Problem.clock(Problem.Stored.NO, trouble);
         }
         return writes.revise(stream, change).andThen(ended -> {
-            stream.countErasure();
+            stream.erasing.countOne();
             sweeper.note(stream.record());
         });
     }

@@ -99,7 +99,7 @@ final class LiveSweep implements PlaceSweep.Steps {
         }
 
         private Future<?> trim(Position entry, Position through) {
-            stream.sweepBelow(Position.max(stream.sweepsBelow(), through.next()));
+            stream.erasing.sweepBelow(Position.max(stream.sweepsBelow(), through.next()));
             return ports.here()
                     .trim(stream)
                     .compose(trimmed -> ports.liveLog().range(stripe, Position.ZERO, entry, 1))

@@ -149,7 +149,7 @@ public final class IdleStreams {
         Idling idling = stream.idling();
         Finish finish = stored.finish();
         // Damage may have taken a finish, and then the stream is open again, as after a start.
-        stream.finish = finish;
+        stream.life.finished(finish);
         idling.last = stored.last();
         boolean isWhole =
                 !stored.isDoubted() && (finish != null || stored.last().ms() >= ids.lostBelowMs(stored.record()));
@@ -201,8 +201,8 @@ public final class IdleStreams {
     /** Keeps a stream awake during a change, and until the next look at it. Opens it first if it is young. */
     public Future<Void> whileOpen(StreamId id, Supplier<Future<Void>> change) {
         KeeperStream stream = directory.find(id.name());
-        Idling idling = stream == null ? null : stream.idling;
-        if (stream == null || idling == null || idling.state().staysAwake()) {
+        Idling idling = stream == null ? Idling.NEVER : stream.idling;
+        if (stream == null || idling.state().staysAwake()) {
             return change.get();
         }
         synchronized (this) {
@@ -284,7 +284,7 @@ public final class IdleStreams {
     /** Gives an idle stream its place in the rounds without opening it, because its folder must be copied. Null if it is gone. */
     public @Nullable KeeperStream wake(StreamId id) {
         KeeperStream stream = directory.find(id);
-        Optional.ofNullable(stream).ifPresent(KeeperStream::wake);
+        Optional.ofNullable(stream).ifPresent(found -> found.idling().wake(found));
         return stream;
     }
 

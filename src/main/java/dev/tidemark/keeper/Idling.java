@@ -2,8 +2,10 @@ package dev.tidemark.keeper;
 
 import dev.tidemark.event.chunk.Slice;
 import dev.tidemark.event.id.Position;
+import dev.tidemark.event.id.StreamId;
 import io.vertx.core.Future;
 import java.util.List;
+import java.util.Objects;
 import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
@@ -11,7 +13,7 @@ import org.jspecify.annotations.Nullable;
  * The part of a stream that outlasts its time without use. An idle stream has no keeper, no keys in Redis, and no place in any round. Its
  * {@link KeeperStream} lives only as long as somebody holds it, and wakes as the same object. Any thread; {@link IdleStreams} writes.
  */
-final class Idling {
+public final class Idling {
     /**
      * The life cycle.
      *
@@ -79,8 +81,11 @@ final class Idling {
         }
     }
 
-    final IdleStreams owner;
-    private volatile State state = State.CREATING;
+    /** For all streams of a shard without young streams. */
+    static final Idling NEVER = new Idling(null);
+
+    private final @Nullable IdleStreams owner;
+    private volatile State state;
 
     /** The entry in the registry with which a direct stream may become young, maybe still under way; null if it wasn't asked for. */
     volatile @Nullable Future<?> registration;
@@ -102,8 +107,13 @@ final class Idling {
     /** The last removal of the keys, maybe still under way. */
     volatile Future<?> removal = Future.succeededFuture();
 
-    Idling(IdleStreams owner) {
+    Idling(@Nullable IdleStreams owner) {
         this.owner = owner;
+        state = owner == null ? State.PINNED : State.CREATING;
+    }
+
+    IdleStreams owner() {
+        return Objects.requireNonNull(owner, "a shard with young streams");
     }
 
     State state() {
@@ -112,5 +122,46 @@ final class Idling {
 
     synchronized void change(UnaryOperator<State> next) {
         state = next.apply(state);
+    }
+
+    boolean isYoung(StreamId stream) {
+        return owner != null && owner.has(stream);
+    }
+
+    /** True if the stream is awake, and may become idle. */
+    public boolean mayBecomeIdle() {
+        return state.mayBecomeIdle();
+    }
+
+    /** True if the stream hasn't been opened since it was idle. */
+    public boolean isUnopened() {
+        return state.isUnopened();
+    }
+
+    /** Notes a read or a write. */
+    void touch() {
+        if (!isUsed) {
+            isUsed = true;
+        }
+    }
+
+    /** True if the stream was read or written since the last call. */
+    public boolean takeUse() {
+        wasChanged = false;
+        boolean was = isUsed;
+        isUsed = false;
+        return was;
+    }
+
+    /** Ends the time without use, if there is one. */
+    void wake(KeeperStream stream) {
+        if (state.isIdle()) {
+            owner().wake(stream);
+        }
+    }
+
+    /** Gives a stream that was idle its keys in Redis back. Comes before each opening. */
+    public Future<Void> restoreKeys(KeeperStream stream, Position watermark) {
+        return owner == null ? Future.succeededFuture() : owner.restoreKeys(stream, watermark);
     }
 }

@@ -95,7 +95,7 @@ public final class Keeper {
         if (there != null) {
             return there;
         }
-        stream.wake();
+        stream.idling().wake(stream);
         loop.memory.idleTails.drop(stream);
         StripeOwner fresh = stream.id().generation().isAdopted()
                 ? new AdoptedStripe(stream, this)
@@ -133,10 +133,10 @@ public final class Keeper {
 
     /** See {@link Keepers#rest}. */
     boolean rest(KeeperStream stream, @Nullable Position folded, Position lostThrough) {
-        StripeOwner stripe = stream.mayBecomeIdle() ? stripe(stream, 0) : null;
+        StripeOwner stripe = stream.idling().mayBecomeIdle() ? stripe(stream, 0) : null;
         if (stripe == null
                 || !stripe.mayRest(folded, lostThrough)
-                || !stream.idling().owner.rest(stream)) {
+                || !stream.idling().owner().rest(stream)) {
             return false;
         }
         StripeId id = stream.stripe(0);

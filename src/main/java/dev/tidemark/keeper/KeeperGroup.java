@@ -130,7 +130,7 @@ public final class KeeperGroup implements Keepers, Appends, SealedChunks, Stripe
             @Nullable ExpectedEnd expectedEnd,
             WriterOrder order) {
         return ((KeeperStream) stream)
-                .guarded(callers, () -> hand(stream, stripe, events, request, expectedEnd, order));
+                .life.guarded(callers, () -> hand(stream, stripe, events, request, expectedEnd, order));
     }
 
     private Future<Appended> hand(
@@ -200,7 +200,7 @@ public final class KeeperGroup implements Keepers, Appends, SealedChunks, Stripe
     @Override
     public void folded(LiveStream stream, int stripe, Position watermark, long lastOrdinal) {
         if (stripe == 0) {
-            ((KeeperStream) stream).stored();
+            ((KeeperStream) stream).changes.stored();
         }
         owner(stream, stripe)
                 .execute(keeper -> keeper.stripe((KeeperStream) stream, stripe).folded(watermark, lastOrdinal));
@@ -269,7 +269,7 @@ public final class KeeperGroup implements Keepers, Appends, SealedChunks, Stripe
 
     /** Makes the order of a stream's events final now, so that all of them can be folded. Any thread. */
     public void endWindow(LiveStream stream) {
-        ((KeeperStream) stream).endWindow();
+        ((KeeperStream) stream).folding.endWindow();
     }
 
     @Override

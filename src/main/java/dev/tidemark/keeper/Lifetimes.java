@@ -118,7 +118,7 @@ public final class Lifetimes {
                 stream.adoption() == null ? Long.MAX_VALUE : clock.wallMs() + Math.min(KEY_LOOK_MS, lifetimeMs / 4);
         return Math.min(
                 keyLookMs,
-                Math.min(Math.max(expiresMs(stream), stream.expiryHeldMs), finishesMs(stream, writableSinceMs)));
+                Math.min(Math.max(expiresMs(stream), stream.life.expiryHeldMs), finishesMs(stream, writableSinceMs)));
     }
 
     private boolean isOver(KeeperStream stream, long atMs) {
@@ -176,7 +176,7 @@ public final class Lifetimes {
                         stream.adoption() == null ? Future.succeededFuture(true) : sources.isStillGone(stream))
                 .compose(may -> streams.changes.run(
                         stream.name(),
-                        () -> stream.gate.alone(() -> may && isOver(stream, expiresMs(stream))
+                        () -> stream.life.gate.alone(() -> may && isOver(stream, expiresMs(stream))
                                 ? removeIfCopied(stream)
                                 : Future.succeededFuture())));
     }
@@ -188,7 +188,7 @@ public final class Lifetimes {
                     if (delayMs == 0) {
                         return streams.remove(stream, sources::expired).mapEmpty();
                     }
-                    stream.expiryHeldMs = clock.wallMs() + delayMs;
+                    stream.life.expiryHeldMs = clock.wallMs() + delayMs;
                     return Future.succeededFuture();
                 });
     }
@@ -275,7 +275,7 @@ public final class Lifetimes {
                     .compose(marked -> Objects.requireNonNullElseGet(prepare(stream, events), Future::succeededFuture));
         }
         if (Finish.ends(events) && stream.entry.record().storedFormat() < StoredFormat.LIFETIMES) {
-            Problem refusal = stream.refusalOfFinish();
+            Problem refusal = stream.life.refusalOfFinish();
             return refusal == null ? renewLifetime(stream, 0, 0) : Future.failedFuture(refusal);
         }
         long lifetimeMs = events.get(0).importId() == null

@@ -280,7 +280,7 @@ public final class StreamDirectory implements Streams {
     public List<LiveStream> takeChanged() {
         List<LiveStream> taken = new ArrayList<>();
         for (KeeperStream stream = active.poll(); stream != null; stream = active.poll()) {
-            stream.changesTaken();
+            stream.changes.taken();
             taken.add(stream);
         }
         return taken;
@@ -565,11 +565,11 @@ public final class StreamDirectory implements Streams {
                     if (stream.entry.record().idleFromMs() != idleFromMs) {
                         lifetimes.doubted.written(stream);
                     }
-                    if (stream.isIdle() || stream.isUnopened()) {
+                    if (stream.isIdle() || stream.idling().isUnopened()) {
                         // The rounds must see the new settings.
                         var unused = stream.open();
                     }
-                    stream.changed();
+                    stream.changes.changed();
                     tell(stream);
                     return stream.settings().acceptanceWindowMs() > 0
                             ? keepers.openWindow(stream)
@@ -579,7 +579,7 @@ public final class StreamDirectory implements Streams {
     }
 
     private static Future<Void> checkWindow(KeeperStream stream, StreamSettings settings) {
-        return !stream.hasLife()
+        return !stream.life.mayEnd()
                         || settings.acceptanceWindowMs() <= stream.settings().acceptanceWindowMs()
                 ? Future.succeededFuture()
                 : stream.open()
@@ -600,8 +600,8 @@ public final class StreamDirectory implements Streams {
         if (before.acceptanceWindowMs() <= settings.acceptanceWindowMs()) {
             return Future.succeededFuture();
         }
-        stream.apply(settings);
-        return foldAll(stream).onFailure(failure -> stream.apply(before));
+        apply(stream, settings);
+        return foldAll(stream).onFailure(failure -> apply(stream, before));
     }
 
     Future<Void> foldAll(LiveStream stream) {
@@ -634,7 +634,7 @@ public final class StreamDirectory implements Streams {
         Copying collections = copying;
         return collections == null || !collections.isSource(stream)
                 ? remove(stream, sources::left)
-                : stream.gate.afterAppends(
+                : stream.life.gate.afterAppends(
                         callers,
                         () -> collections.beforeDeletion(stream).compose(copied -> remove(stream, sources::left)));
     }
@@ -644,8 +644,8 @@ public final class StreamDirectory implements Streams {
         listed.begin(stream.name());
         return catalog.bury(stream.entry)
                 .compose(marked -> {
-                    if (stream.idling != null) {
-                        stream.idling().owner.keepAwake(stream);
+                    if (stream.idling != Idling.NEVER) {
+                        stream.idling().owner().keepAwake(stream);
                     }
                     awake.remove(stream.name().value());
                     count.remove(stream);
@@ -681,7 +681,8 @@ public final class StreamDirectory implements Streams {
                         awake.put(past.value(), kept);
                         awake.put(stream.name().value(), fresh);
                         count.addAnyway(stream);
-                        stream.renewed();
+                        stream.isRenewed = true;
+                        stream.deleted();
                         List.of(stream, fresh, kept).forEach(this::tell);
                         LOG.info("the key of stream '{}' was written anew; its past is '{}'", stream.name(), past);
                         return (LiveStream) fresh;
@@ -735,5 +736,11 @@ public final class StreamDirectory implements Streams {
         if (newestMs >= nowMs) {
             deletedAheadMs.put(name, newestMs);
         }
+    }
+
+    /** See {@link CatalogEntry#apply}. */
+    static void apply(KeeperStream stream, StreamSettings next) {
+        stream.entry.apply(next);
+        stream.changes.changed();
     }
 }

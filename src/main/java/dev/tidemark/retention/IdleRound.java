@@ -78,11 +78,11 @@ public final class IdleRound {
 
     /** Tells of a stream that was found, created or woken. Any thread. */
     public void changed(KeeperStream stream) {
-        if (stream.mayBecomeIdle()) {
+        if (stream.idling().mayBecomeIdle()) {
             loop.post(() -> {
                 if (known.add(stream)) {
                     // The use that has woken it doesn't count.
-                    boolean ignored = stream.takeUse();
+                    boolean ignored = stream.idling().takeUse();
                     unused.add(new Unused(stream, clock.monotonicNs()));
                 }
             });
@@ -125,7 +125,7 @@ public final class IdleRound {
     }
 
     private void look(KeeperStream stream) {
-        if (!stream.mayBecomeIdle() || stream.takeUse() || stream.hasFollowers()) {
+        if (!stream.idling().mayBecomeIdle() || stream.idling().takeUse() || stream.hasFollowers()) {
             again(stream);
             return;
         }
@@ -149,7 +149,7 @@ public final class IdleRound {
     }
 
     private void again(KeeperStream stream) {
-        if (stream.mayBecomeIdle()) {
+        if (stream.idling().mayBecomeIdle()) {
             unused.add(new Unused(stream, clock.monotonicNs()));
         } else {
             known.remove(stream);
@@ -160,7 +160,7 @@ public final class IdleRound {
         if (!archives.mayRest(stream)) {
             return Future.succeededFuture(false);
         }
-        if (stream.isUnopened()) {
+        if (stream.idling().isUnopened()) {
             return keepers.rest(stream, null, Position.ZERO);
         }
         boolean isFolded = stream.snapshot(0).isOpen() && !stream.newest().isAfter(archives.watermark(stream));
@@ -169,7 +169,7 @@ public final class IdleRound {
         }
         // Also a fold without events proves that the archive is still there.
         return archives.foldAll(stream).compose(folded -> {
-            Position lostThrough = stream.lostAtEnd();
+            Position lostThrough = stream.losses.atEnd();
             if (lostThrough.equals(Position.ZERO) && stream.isYoung() && !archives.hasForGood(stream)) {
                 return Future.succeededFuture(false);
             }

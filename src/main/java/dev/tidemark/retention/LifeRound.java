@@ -67,7 +67,7 @@ public final class LifeRound {
 
     /** Tells of a stream that was found, created, changed or deleted. Any thread. */
     public void changed(KeeperStream stream) {
-        if (stream.hasLife()) {
+        if (stream.life.mayEnd()) {
             loop.post(() -> {
                 enqueue(stream, 0);
                 wake();

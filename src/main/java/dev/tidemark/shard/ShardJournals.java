@@ -144,7 +144,7 @@ final class ShardJournals implements GroupStore {
 
         @Override
         public void prune(Position through) {
-            journal.cutAt(through);
+            journal.pruning.cutAt(through);
         }
 
         @Override

@@ -28,6 +28,10 @@ import dev.tidemark.archive.shared.QueueChanges;
 import dev.tidemark.archive.shared.QueueInTier;
 import dev.tidemark.archive.shared.SharedQueue;
 import dev.tidemark.archive.store.StreamArchive;
+import dev.tidemark.event.Erasure;
+import dev.tidemark.keeper.StreamErasures;
+import dev.tidemark.keeper.StreamLife;
+import dev.tidemark.keeper.StreamLosses;
 import dev.tidemark.keeper.append.ProducerHistory;
 import dev.tidemark.livelog.LiveLogTrimmer;
 import dev.tidemark.livelog.StripeAppender;
@@ -441,6 +445,33 @@ class PackageRulesTest {
                     access -> access.getTarget()
                             .getFullName()
                             .matches(".*[.]archive[.]shared[.]Row[.](change|dueMs).*")));
+
+    private static ArchRule onlyCalledBy(String callers, Class<?> owner, String methods) {
+        return noClasses()
+                .that()
+                .haveNameNotMatching("dev[.]tidemark[.](" + callers + ")")
+                .should()
+                .accessTargetWhere(DescribedPredicate.describe(
+                        owner.getSimpleName() + "." + methods,
+                        access -> access.getTargetOwner().isEquivalentTo(owner)
+                                && access.getName().matches(methods)));
+    }
+
+    @ArchTest
+    static final ArchRule ONLY_ERASE_NOTES_ERASURES =
+            onlyCalledBy("erase[.].*", StreamErasures.class, "countOne|sweepBelow");
+
+    @ArchTest
+    static final ArchRule ONLY_THE_OWNER_RECORDS_A_LOSS =
+            onlyCalledBy("keeper[.]stripe[.]LossRecord", StreamLosses.class, "store");
+
+    @ArchTest
+    static final ArchRule ONLY_THE_OWNER_NOTES_A_FINISH =
+            onlyCalledBy("keeper[.](stripe[.]StripeKeeper|IdleStreams)", StreamLife.class, "finished");
+
+    @ArchTest
+    static final ArchRule ONE_STEP_HIDES_ERASED_EVENTS =
+            onlyCalledBy("read[.]merge[.]VisibleEvents|event[.]Erasure", Erasure.class, "forReader");
 
     /** The rules for losses are pure, so that a table can test them. */
     @ArchTest

@@ -270,7 +270,8 @@ public final class AdoptedWorld implements SealedChunks, TakeIn {
                     create();
                     streams.put(past, stream(new StreamId(past, generations.get(past))));
                     streams.put(NAME, stream(new StreamId(NAME, generations.get(NAME))));
-                    ((KeeperStream) ended).renewed();
+                    ((KeeperStream) ended).isRenewed = true;
+                    ((KeeperStream) ended).deleted();
                     return stream();
                 }));
     }

@@ -401,7 +401,7 @@ public final class KeeperWorld implements SealedChunks {
 
     /** The stream gets an acceptance window. */
     public void getsWindow(long ms) {
-        stream.apply(stream.settings().with(Map.of(Setting.ACCEPTANCE_WINDOW, ms)));
+        StreamDirectory.apply(stream, stream.settings().with(Map.of(Setting.ACCEPTANCE_WINDOW, ms)));
         for (int i = 0; i < stream.stripes(); i++) {
             keeper.stripe(stream, i).openWindow();
         }

@@ -149,7 +149,8 @@ public final class EventNumbering {
     private @Nullable Problem refusal(PendingAppend append, long endMs) {
         List<NewEvent> events = append.events;
         Finish finish = stream.finish();
-        Problem last = finish != null ? finish.refusal(stream.id()) : append.finishes ? stream.refusalOfFinish() : null;
+        Problem last =
+                finish != null ? finish.refusal(stream.id()) : append.finishes ? stream.life.refusalOfFinish() : null;
         if (last != null) {
             return last;
         }

@@ -163,7 +163,7 @@ public final class AdoptedStripe extends StripeOwner {
     /** See {@link dev.tidemark.stream.TakeIn#foldSoon}. */
     public void foldSoon() {
         if (memory.isOpen()) {
-            stream.foldSoon();
+            stream.folding.foldSoon();
         }
     }
 

@@ -73,7 +73,7 @@ final class LossRecord {
         }
         isWriting = true;
         triedNs = context.clock.monotonicNs();
-        context.stream.store(LossRules.stored(loss)).onComplete(written -> {
+        context.stream.losses.store(LossRules.stored(loss)).onComplete(written -> {
             isWriting = false;
             if (written.succeeded()) {
                 due = null;

@@ -71,8 +71,8 @@ public final class StripeContext {
     void appended(int events, long bytes) {
         loop.counters.appendedEvents.add(events);
         loop.counters.appendedBytes.add(bytes);
-        published.appendedEvents.add(events);
-        published.appendedBytes.add(bytes);
+        stream.appendedEvents.add(events);
+        stream.appendedBytes.add(bytes);
     }
 
     /** Reads all entries of the live log between two positions, some at a time. */

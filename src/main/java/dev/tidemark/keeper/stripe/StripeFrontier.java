@@ -116,7 +116,7 @@ public final class StripeFrontier {
         target = Position.max(target, EventId.lastBefore(newest.ms() - windowMs));
         // The frontier stays below H, because it starts there after a kill.
         raise(Position.min(target, EventId.lastBefore(context.loop.reservation.highMs() - 1)));
-        raise(stream.finalEarly());
+        raise(stream.folding.finalEarly());
     }
 
     /**

@@ -205,7 +205,7 @@ public final class StripeKeeper extends StripeOwner {
         context.acknowledged.acknowledged(last.entry(), last.ordinal());
         queue.stored(append);
         if (append.finishes) {
-            stream.finished(Objects.requireNonNull(Finish.of(last)));
+            stream.life.finished(Objects.requireNonNull(Finish.of(last)));
         }
     }
 
@@ -213,7 +213,7 @@ public final class StripeKeeper extends StripeOwner {
     private void foldIfFinished() {
         if (stream.finish() != null) {
             var unused = memory.seal();
-            stream.foldSoon();
+            stream.folding.foldSoon();
         }
     }
 
@@ -333,7 +333,7 @@ public final class StripeKeeper extends StripeOwner {
         found.noteNewest();
         context.published.liveLogAtOpening = found.liveLog();
         if (found.finish != null || !found.losses.all().isEmpty()) {
-            stream.finished(found.finish);
+            stream.life.finished(found.finish);
         }
         numbering.open(found);
         memory.open(found);
@@ -527,12 +527,12 @@ public final class StripeKeeper extends StripeOwner {
             return false;
         }
         if (folded == null) {
-            return state == State.COLD && stream.isUnopened();
+            return state == State.COLD && stream.idling().isUnopened();
         }
         boolean isArchived = state == State.OPEN
                 && memory.window() == null
                 && !memory.lastEvent().isAfter(folded)
-                && !stream.lostAtEnd().isAfter(lostThrough);
+                && !stream.losses.atEnd().isAfter(lostThrough);
         if (isArchived && reconnect.outdateEvidence()) {
             // The key of an idle stream may stay, and its next opening would announce a gap.
             part();

@@ -346,7 +346,7 @@ public final class StripeMemory {
     private void settle(ArrivalLog arrivals) {
         if (holdsTooMuch()) {
             // All stripes must follow, or none of these events could be folded.
-            stream.finalEarly(arrivals.excess(provisionalBytesMax()));
+            stream.folding.finalEarly(arrivals.excess(provisionalBytesMax()));
         }
         advance();
         arrivals.settle(frontier().position()).forEach(this::addFinal);
@@ -379,13 +379,13 @@ public final class StripeMemory {
         if (lastEvent.isAfter(watermark) && !stream.redisLacksThrough().isAfter(watermark)) {
             LOG.warn("stripe {}: Redis lacks unfolded events; what memory holds of them is folded now", context.stripe);
         }
-        stream.redisLacks(Position.max(lastEvent, watermark));
+        stream.folding.redisLacks(Position.max(lastEvent, watermark));
     }
 
     /** Lets the events in the acceptance window be folded now. Only for a loss that is certain, because it makes other events late. */
     void endWindow() {
         if (window != null) {
-            stream.endWindow();
+            stream.folding.endWindow();
         }
     }
 
@@ -409,7 +409,7 @@ public final class StripeMemory {
     /** Moves the frontier. True if it can pass an event of the stream that the published one hasn't passed. */
     private boolean moveFrontier() {
         Position published = stream.snapshot(index).frontier();
-        if (!movesWithTime() || !stream.newestOfAll().isAfter(published)) {
+        if (!movesWithTime() || !Position.max(stream.newest(), stream.reached()).isAfter(published)) {
             return false;
         }
         advance();

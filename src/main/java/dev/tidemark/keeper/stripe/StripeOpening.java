@@ -130,7 +130,10 @@ public final class StripeOpening {
         if (appender == null) {
             return Future.failedFuture(Problem.unavailable(Problem.Stored.NO, "the live log can't be reached"));
         }
-        if (context.stream.isJustCreated(context.clock.wallMs()) && !before.happened()) {
+        // The empty key of a young stream that was made within the last second has nothing to ask for.
+        boolean isJustCreated =
+                context.stream.isNewAndYoung() && Math.abs(context.clock.wallMs() - context.stream.createdMs()) < 1_000;
+        if (isJustCreated && !before.happened()) {
             StripeOpening empty = new StripeOpening(context, appender, NOTHING, before);
             empty.takeNewest(true);
             return Future.succeededFuture(empty);
@@ -141,7 +144,8 @@ public final class StripeOpening {
                 .compose(archived -> {
                     StripeOpening opening = new StripeOpening(context, appender, archived, before);
                     return opening.findArchivedFinish()
-                            .compose(looked -> context.stream.restoreKeys(archived.watermark()))
+                            .compose(
+                                    looked -> context.stream.idling().restoreKeys(context.stream, archived.watermark()))
                             .compose(restored -> opening.fence())
                             .compose(opening::findEventsAroundRecorded)
                             .compose(found -> opening.load())
@@ -151,7 +155,7 @@ public final class StripeOpening {
 
     /** Redis may have lost or trimmed the finish, or the event with the sequence. */
     private Future<Void> findArchivedFinish() {
-        return !context.stream.hasLife() || archived.watermark().equals(Position.ZERO)
+        return !context.stream.life.mayEnd() || archived.watermark().equals(Position.ZERO)
                 ? Future.succeededFuture()
                 : context.loop.archive.newest(context.stream).map(newestArchived -> {
                     finish = Finish.of(newestArchived);

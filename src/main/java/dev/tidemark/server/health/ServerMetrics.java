@@ -156,8 +156,9 @@ final class ServerMetrics {
     }
 
     private void stream(KeeperStream stream, Seam seam) {
-        out.counter("tidemark_stream_appended_events", "Events appended to the stream", stream.appendedEvents());
-        out.counter("tidemark_stream_appended_bytes", "Payload bytes appended to the stream", stream.appendedBytes());
+        out.counter("tidemark_stream_appended_events", "Events appended to the stream", stream.appendedEvents.sum());
+        out.counter(
+                "tidemark_stream_appended_bytes", "Payload bytes appended to the stream", stream.appendedBytes.sum());
         out.gauge(
                 "tidemark_stream_fold_lag_seconds",
                 "Age of the stream's oldest event that isn't folded",

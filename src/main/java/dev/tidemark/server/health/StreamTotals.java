@@ -33,7 +33,7 @@ record StreamTotals(int streams, int idle, long overRetained, long foldLagMs, lo
         List<Chosen> chosen = new ArrayList<>();
         for (KeeperStream stream : shard.streams().view()) {
             try {
-                if (stream.foldLagMsMax(nowMs) > foldLagMs) {
+                if (stream.folding.lagMsMax(nowMs) > foldLagMs) {
                     foldLagMs = Math.max(foldLagMs, shard.reads().foldLagMs(stream));
                 }
                 if (!prefixes.isEmpty()

@@ -201,7 +201,7 @@ public final class EndNotes {
         long number = numbers.incrementAndGet();
         return shard.endOf(stream)
                 .compose(end -> {
-                    boolean isIdle = rests || stream.isIdle() || stream.isUnopened();
+                    boolean isIdle = rests || stream.isIdle() || stream.idling().isUnopened();
                     return table.write(
                             id.name(), new EndText(stream.record(), isIdle, copied, end).format(epoch, number));
                 })

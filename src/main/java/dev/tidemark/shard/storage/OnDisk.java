@@ -330,8 +330,8 @@ public class OnDisk implements Storage {
         public Runnable beginMove(StreamId id) {
             KeeperStream stream = young.idle().beginMove(id);
             return () -> {
-                folders.found(stream.entry());
-                stream.stored();
+                folders.found(stream.entry);
+                stream.changes.stored();
             };
         }
 

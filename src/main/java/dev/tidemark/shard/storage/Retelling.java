@@ -67,7 +67,7 @@ final class Retelling {
 
     private List<KeeperStream> differing(Map<String, String> registered) {
         return streams.get().view().stream()
-                .filter(stream -> !stream.isUnopened()
+                .filter(stream -> !stream.idling().isUnopened()
                         && !RecordText.description(stream.record())
                                 .equals(registered.get(stream.name().value())))
                 .toList();
