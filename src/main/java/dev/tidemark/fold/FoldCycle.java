@@ -102,9 +102,7 @@ class FoldCycle {
                 .compose(mended -> foldAll(fold, fold.stream.snapshot().sealedThrough()))
                 .map(folded -> foldLossesAtEnd(fold))
                 .compose(folded -> trim(fold).transform(trimmed -> {
-                    fold.trimTrouble = trimmed.succeeded()
-                            ? ""
-                            : String.valueOf(trimmed.cause().getMessage());
+                    fold.trimEnded(trimmed.cause());
                     return Future.succeededFuture(fold.archive.watermark());
                 }));
     }
@@ -124,19 +122,16 @@ class FoldCycle {
      * need the live log, so memory is folded also if Redis doesn't answer.
      */
     private Future<Void> know(StreamFold fold) {
-        if (fold.known) {
+        if (fold.knowsArchive()) {
             return Future.succeededFuture();
         }
         fold.archiveHas(ArchivedStripes.accounted(fold.stream, fold.archive));
-        fold.known = true;
-        fold.knowsLiveLog = TrimWindow.knowsFromMemory(fold);
+        TrimWindow.learnFromMemory(fold);
         return knowLiveLog(fold).otherwiseEmpty();
     }
 
     private Future<Void> knowLiveLog(StreamFold fold) {
-        return fold.knowsLiveLog
-                ? Future.succeededFuture()
-                : trims.lookAtLiveLog(fold, Position.ZERO).onSuccess(seen -> fold.knowsLiveLog = true);
+        return fold.knowsLiveLog() ? Future.succeededFuture() : trims.lookAtLiveLog(fold, Position.ZERO);
     }
 
     private Future<Void> foldAll(StreamFold fold, Position target) {
@@ -173,7 +168,7 @@ class FoldCycle {
 
     /** Ends the search for the events of lost files: memory and live log have no more. The rest is archived as lost, before anything newer. */
     Future<Boolean> endSearch(StreamFold fold) {
-        Gap nothing = new Gap(fold.archive.readableThrough(), fold.refoldThrough, Gap.Reason.LOST);
+        Gap nothing = new Gap(fold.archive.readableThrough(), fold.refoldThrough(), Gap.Reason.LOST);
         List<Integer> stripes =
                 IntStream.range(0, fold.stream.stripes()).boxed().toList();
         List<Loss> lost =
@@ -188,7 +183,7 @@ class FoldCycle {
                                     fold.stream,
                                     s,
                                     nothing,
-                                    fold.accounted.get(s).through()))
+                                    fold.accounted().get(s).through()))
                             .toList())
                     .map(true);
         });
@@ -208,7 +203,7 @@ class FoldCycle {
         if (losses.isEmpty() || memory.tail().isAfter(end) || fold.isRefolding()) {
             return false;
         }
-        OrdinalSet accounted = fold.accounted.get(0).copy();
+        OrdinalSet accounted = fold.accounted().get(0).copy();
         List<Loss> records = SliceCheck.unread(fold, losses, Long.MAX_VALUE, accounted);
         if (records.isEmpty()) {
             return false;
@@ -238,7 +233,7 @@ class FoldCycle {
     }
 
     private Future<List<Slice>> fromRedis(StreamFold fold, Position through) {
-        return new LiveMerge(reader, fold.stream, fold.accounted, fold.archive.readableThrough(), through)
+        return new LiveMerge(reader, fold.stream, fold.accounted(), fold.archive.readableThrough(), through)
                 .read()
                 .map(live -> cut(fold, live, through));
     }
@@ -252,7 +247,7 @@ class FoldCycle {
             return slices;
         }
         Position end = Position.min(through, fold.archive.sliceEnd(slices.get(0).first()));
-        end = fold.isRefolding() ? Position.min(end, fold.refoldThrough) : end;
+        end = fold.isRefolding() ? Position.min(end, fold.refoldThrough()) : end;
         return Slice.through(slices, end);
     }
 
@@ -331,16 +326,16 @@ class FoldCycle {
             append(fold, hole);
         }
         append(fold, rest, check.last());
-        fold.producers.appended(slices, clock.wallMs());
+        fold.producers().appended(slices, clock.wallMs());
         return fold.force().map(forced -> publish(fold, slices, check)).andThen(ended -> fold.forced());
     }
 
     private boolean publish(StreamFold fold, List<Slice> slices, SliceCheck check) {
         fold.archive.publish(check.last());
-        fold.producers.published();
+        fold.producers().published();
         fold.folded(slices, check);
         for (int s = 0; s < fold.stream.stripes(); s++) {
-            keepers.folded(fold.stream, s, check.last(), fold.accounted.get(s).through());
+            keepers.folded(fold.stream, s, check.last(), fold.accounted().get(s).through());
         }
         copySeam(fold);
         return true;
@@ -366,25 +361,15 @@ class FoldCycle {
      * With a required tier the copy stays at S, because a successor with an empty disk has to fold everything above S again.
      */
     void copySeam(StreamFold fold) {
-        if (fold.copying) {
-            fold.copyAgain = true;
-            return;
-        }
         Position kept = Position.min(fold.archive.watermark(), safe.of(fold.stream.id()));
-        if (kept.equals(Position.ZERO)) {
+        if (kept.equals(Position.ZERO) || !fold.beginCopy()) {
             return;
         }
-        fold.copying = true;
-        fold.copyAgain = false;
         trimmer.copySeam(fold.stream.id(), kept).onComplete(copied -> {
-            fold.copying = false;
             if (copied.failed()) {
                 LOG.debug("the seam wasn't copied to Redis: {}", copied.cause().getMessage());
             }
-            if (fold.copyAgain && !fold.stream.isDeleted()) {
-                copySeam(fold);
-            }
-            fold.copied();
+            fold.copied(() -> copySeam(fold));
         });
     }
 
@@ -395,15 +380,16 @@ class FoldCycle {
         TrimBounds.Bounds kept = bounds.of(fold.stream.settings(), clock.wallMs());
         TrimBounds.Bounds wanted = new TrimBounds.Bounds(
                 kept.keepEvents(), kept.keepBytes(), Position.max(kept.keepFrom(), fold.stream.sweepsBelow()));
-        if (fold.isOutOfTurn) {
+        if (fold.state() == StreamFold.State.OUT_OF_TURN) {
             // Trims and their reads are limited by the turns.
-            fold.turnOver |= mayTrim(fold, wanted);
+            if (mayTrim(fold, wanted)) {
+                fold.askForAnotherTurn();
+            }
             return Future.succeededFuture();
         }
         return knowLiveLog(fold).compose(known -> trims.learn(fold, wanted)).compose(learnt -> {
             Position below = trimBelow(fold, wanted);
-            boolean nothingBelow = fold.firstLive.equals(Position.ZERO) || !fold.firstLive.isBefore(below);
-            if (nothingBelow || !below.isAfter(fold.trimmedBelow)) {
+            if (!fold.hasLiveBelow(below)) {
                 return Future.succeededFuture();
             }
             throwUnlessProven(fold);
@@ -412,12 +398,10 @@ class FoldCycle {
                 removed.add(trimmer.trim(fold.stream.stripe(s), below));
             }
             if (!learnt) {
-                fold.leaveLane.run();
+                fold.leaveLane();
             }
             return Future.join(removed).compose(all -> {
-                removed.forEach(one -> fold.trimmedEvents += one.result());
-                fold.trimmedBelow = below;
-                fold.spans.trimmed(below);
+                fold.trimmed(below, removed.stream().mapToLong(Future::result).sum());
                 return trims.lookAtLiveLog(fold, below.previous())
                         .compose(seen -> learnt ? trim(fold) : Future.succeededFuture());
             });
@@ -426,15 +410,15 @@ class FoldCycle {
 
     /** False if the live log is within its bounds, or only too old and nobody waits: retention collects the trims by age. */
     private static boolean mayTrim(StreamFold fold, TrimBounds.Bounds wanted) {
-        return !fold.knowsLiveLog
+        return !fold.knowsLiveLog()
                 || wanted.keepBytes() < Long.MAX_VALUE
-                || fold.stream.snapshot().lastOrdinal() - wanted.keepEvents() > fold.liveFloorOrdinal
-                || (fold.urgent && fold.firstLive.isBefore(wanted.keepFrom()));
+                || fold.stream.snapshot().lastOrdinal() - wanted.keepEvents() > fold.liveFloorOrdinal()
+                || (fold.isUrgent() && fold.firstLive().isBefore(wanted.keepFrom()));
     }
 
     /** Throws unless the archive that holds the events is still there. Only then events may be trimmed. */
     void throwUnlessProven(StreamFold fold) {
-        Position before = fold.archivedThrough;
+        Position before = fold.archivedThrough();
         if (!prove(fold).equals(before)) {
             throw new ArchiveException(
                     ArchiveException.Kind.DAMAGED,
@@ -457,6 +441,6 @@ class FoldCycle {
     long overRetained(StreamFold fold) {
         TrimBounds.Bounds wanted = bounds.of(fold.stream.settings(), clock.wallMs());
         long last = fold.stream.snapshot().lastOrdinal();
-        return Math.max(0, Math.min(last - wanted.keepEvents(), last) - fold.archivedOrdinal);
+        return Math.max(0, Math.min(last - wanted.keepEvents(), last) - fold.archivedOrdinal());
     }
 }

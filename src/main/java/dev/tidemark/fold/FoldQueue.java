@@ -29,7 +29,11 @@ final class FoldQueue {
     private long reviewedNs;
 
     /** A place in the queue. Skipped if the stream isn't queued any more, because another entry has already given the stream its turn. */
-    private record Entry(StreamFold fold, boolean urgent, Position watermark, long sinceMs, long number) {}
+    private record Entry(StreamFold fold, boolean urgent, Position watermark, long sinceMs, long number) {
+        boolean isQueued() {
+            return fold.state() == StreamFold.State.QUEUED;
+        }
+    }
 
     /** @param runningMax most streams that have their turn at the same time */
     FoldQueue(Clock clock, int runningMax) {
@@ -43,17 +47,17 @@ final class FoldQueue {
         Position watermark = fold.archive.readableThrough();
         long oldestMs = oldestMs(fold, watermark);
         // Writers may wait for the room that an urgent trim makes.
-        add(fold, watermark, fold.urgent && oldestMs == Long.MAX_VALUE ? clock.wallMs() : oldestMs);
+        add(fold, watermark, fold.isUrgent() && oldestMs == Long.MAX_VALUE ? clock.wallMs() : oldestMs);
     }
 
     /** Adds a stream that had its turn and has more to fold. */
     void addAgain(StreamFold fold) {
-        add(fold, fold.archivedThrough, clock.wallMs());
+        add(fold, fold.archivedThrough(), clock.wallMs());
     }
 
     private void add(StreamFold fold, Position watermark, long sinceMs) {
-        fold.queued = true;
-        entries.add(new Entry(fold, fold.urgent, watermark, sinceMs, added++));
+        fold.queued();
+        entries.add(new Entry(fold, fold.isUrgent(), watermark, sinceMs, added++));
     }
 
     /** The next stream to fold; null if none may begin now. */
@@ -67,8 +71,8 @@ final class FoldQueue {
             if (first == null) {
                 return null;
             }
-            if (first.fold.queued) {
-                first.fold.queued = false;
+            if (first.isQueued()) {
+                first.fold.called();
                 running++;
                 return first.fold;
             }
@@ -81,7 +85,7 @@ final class FoldQueue {
         reviewedNs = clock.monotonicNs();
         List<Entry> withEvents = new ArrayList<>();
         entries.removeIf(entry -> {
-            boolean isTrim = entry.sinceMs == Long.MAX_VALUE && entry.fold.queued;
+            boolean isTrim = entry.sinceMs == Long.MAX_VALUE && entry.isQueued();
             long sinceMs = isTrim ? oldestMs(entry.fold, entry.watermark) : Long.MAX_VALUE;
             return sinceMs < Long.MAX_VALUE
                     && withEvents.add(new Entry(entry.fold, entry.urgent, entry.watermark, sinceMs, entry.number));
@@ -98,8 +102,8 @@ final class FoldQueue {
     List<StreamFold> takeAll() {
         List<StreamFold> all = new ArrayList<>();
         for (Entry entry = entries.poll(); entry != null; entry = entries.poll()) {
-            if (entry.fold.queued) {
-                entry.fold.queued = false;
+            if (entry.isQueued()) {
+                entry.fold.called();
                 running++;
                 all.add(entry.fold);
             }

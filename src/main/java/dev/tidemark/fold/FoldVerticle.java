@@ -38,7 +38,7 @@ import org.slf4j.LoggerFactory;
  * One lane of the fold. Owns the archives, watermarks and trims of the streams that {@link FoldWorkers} gives to it. Deployed as a worker
  * with one thread. A stream folds only some slices in one turn, so that memory stays bounded and no stream starves another.
  */
-final class FoldVerticle extends VerticleBase {
+final class FoldVerticle extends VerticleBase implements StreamFold.Lane {
     private static final Logger LOG = LoggerFactory.getLogger(FoldVerticle.class);
     private static final long BACKOFF_NS_MIN = 200_000_000;
     private static final long BACKOFF_NS_MAX = 5_000_000_000L;
@@ -142,13 +142,13 @@ final class FoldVerticle extends VerticleBase {
             ArchiveAppender archive = ports.archives().apply(stream.id());
             StreamFold fold = folds.get(stream.id());
             ProducerCheckpoints producers =
-                    fold == null ? new ProducerCheckpoints(archive, stream.stripes()) : fold.producers;
+                    fold == null ? new ProducerCheckpoints(archive, stream.stripes()) : fold.producers();
             return StreamEnd.of(stream, archive, withTier.apply(archive), producers);
         });
     }
 
     Future<List<StoredRequest>> requests(LiveStream stream, int stripe) {
-        return betweenSlices(stream, () -> of(stream).producers.requests(stripe));
+        return betweenSlices(stream, () -> of(stream).producers().requests(stripe));
     }
 
     private <T> Future<T> betweenSlices(LiveStream stream, Callable<T> work) {
@@ -166,11 +166,10 @@ final class FoldVerticle extends VerticleBase {
     <T> Future<T> exclusively(StreamId stream, Callable<T> work) {
         return onFold(promise -> {
             StreamFold fold = folds.get(stream);
-            if (fold != null && fold.running && !fold.isOpening) {
-                fold.afterwards.add(() -> complete(promise, work));
-                fold.hurry();
-            } else {
+            if (fold == null) {
                 complete(promise, work);
+            } else {
+                fold.betweenCycles(() -> complete(promise, work));
             }
         });
     }
@@ -239,7 +238,7 @@ final class FoldVerticle extends VerticleBase {
             StreamFold fold = folds.get(stream.id());
             if (fold != null) {
                 fold.whenQuiet(() -> {
-                    if (!fold.queued && stream.isIdle()) {
+                    if (fold.state() == StreamFold.State.RESTING && stream.isIdle()) {
                         forget(stream.id());
                     }
                 });
@@ -248,29 +247,17 @@ final class FoldVerticle extends VerticleBase {
     }
 
     private StreamFold of(LiveStream stream) {
-        return folds.computeIfAbsent(stream.id(), id -> {
-            StreamFold fold = new StreamFold(stream, ports.archives().apply(id));
-            fold.leaveLane = () -> leaveLane(fold);
-            fold.awaitOutside = force -> awaitOutside(fold, force);
-            return fold;
-        });
+        return folds.computeIfAbsent(
+                stream.id(), id -> new StreamFold(stream, ports.archives().apply(id), this));
     }
 
     private void join(StreamFold fold, Promise<Position> promise, boolean urgent) {
-        if (fold.running) {
-            fold.waitingForNext.add(promise);
-            fold.urgent |= urgent;
-            if (urgent) {
-                fold.hurry();
-            }
-            return;
-        }
-        fold.waiting.add(promise);
-        if (!fold.queued || (urgent && !fold.urgent)) {
-            fold.urgent |= urgent;
+        if (fold.await(promise, urgent)) {
             queue.add(fold);
         }
-        startNext();
+        if (!fold.isRunning()) {
+            startNext();
+        }
     }
 
     /**
@@ -300,45 +287,44 @@ final class FoldVerticle extends VerticleBase {
     }
 
     private void start(StreamFold fold) {
-        fold.running = true;
         fold.beginTurn(TURN_SLICES);
         long beganNs = clock.monotonicNs();
-        long folded = fold.foldedEvents;
-        long trimmed = fold.trimmedEvents;
+        long folded = fold.foldedEvents();
+        long trimmed = fold.trimmedEvents();
         Future<Position> run;
         if (stopped) {
             run = Future.failedFuture(new Problem(Problem.Kind.UNAVAILABLE, "the server is stopping"));
         } else if (fold.stream.isDeleted()) {
             run = Future.failedFuture(Problem.noStream(fold.stream.name()));
         } else {
-            fold.isOpening = true;
             run = fold.stream
                     .open()
-                    .andThen(ended -> fold.isOpening = false)
+                    .andThen(ended -> fold.opened())
                     .compose(opened -> fold.stream.isDeleted()
                             ? Future.failedFuture(Problem.noStream(fold.stream.name()))
                             : cycle.run(fold));
         }
         run.onComplete(ended -> {
-            if (fold.foldedEvents > folded) {
+            if (fold.foldedEvents() > folded) {
                 figures.times.add(clock.monotonicNs() - beganNs);
             }
-            figures.folded.add(fold.foldedEvents - folded);
-            figures.trimmed.add(fold.trimmedEvents - trimmed);
+            figures.folded.add(fold.foldedEvents() - folded);
+            figures.trimmed.add(fold.trimmedEvents() - trimmed);
             ended(fold, ended);
         });
     }
 
-    private void leaveLane(StreamFold fold) {
+    @Override
+    public void leave(StreamFold fold) {
         if (trimming.size() < trimsMax && trimming.add(fold)) {
             queue.ended();
             startNext();
         }
     }
 
-    private Future<Void> awaitOutside(StreamFold fold, CompletableFuture<Void> force) {
-        fold.isOutOfTurn = true;
-        fold.endTurn();
+    @Override
+    public Future<Void> awaitOutside(StreamFold fold, CompletableFuture<Void> force) {
+        fold.giveUpTurn();
         Promise<Void> forced = Promise.promise();
         var unused = force.whenComplete((done, failure) -> post(() -> forced.complete(null, failure)));
         queue.ended();
@@ -347,20 +333,14 @@ final class FoldVerticle extends VerticleBase {
     }
 
     private void ended(StreamFold fold, AsyncResult<Position> ended) {
-        fold.running = false;
-        if (!trimming.remove(fold) && !fold.isOutOfTurn) {
+        if (!trimming.remove(fold) && fold.state() != StreamFold.State.OUT_OF_TURN) {
             queue.ended();
         }
-        boolean goesOn = ended.succeeded() && fold.turnOver;
-        List<Promise<Position>> waiting = goesOn ? List.of() : takeAll(fold.waiting);
-        if (!goesOn) {
-            fold.waiting.addAll(takeAll(fold.waitingForNext));
-            fold.urgent = false;
-        }
+        List<Promise<Position>> waiting = fold.end(ended.succeeded());
         if (ended.succeeded()) {
-            boolean trimmed = fold.trimTrouble.isEmpty();
+            boolean trimmed = fold.trimTrouble().isEmpty();
             if (!trimmed && !stopped) {
-                LOG.warn("stream {} can't be trimmed: {}", fold.stream.id(), fold.trimTrouble);
+                LOG.warn("stream {} can't be trimmed: {}", fold.stream.id(), fold.trimTrouble());
             }
             long retryAtNs = trimmed ? 0 : clock.monotonicNs() + TRIM_RETRY_NS;
             fold.succeeded(clock.wallMs(), retryAtNs, cycle.overRetained(fold));
@@ -372,17 +352,10 @@ final class FoldVerticle extends VerticleBase {
             Problem problem = asProblem(fold, ended.cause());
             waiting.forEach(promise -> promise.tryFail(problem));
         }
-        takeAll(fold.afterwards).forEach(Runnable::run);
-        if (!fold.waiting.isEmpty() && !fold.queued && !fold.running) {
+        if (fold.afterEnd()) {
             queue.addAgain(fold);
         }
         startNext();
-    }
-
-    private static <T> List<T> takeAll(List<T> from) {
-        List<T> taken = List.copyOf(from);
-        from.clear();
-        return taken;
     }
 
     /** Prunes an archive that this cycle has filled. So it stays within its limit while a long backlog is folded. */
@@ -401,17 +374,17 @@ final class FoldVerticle extends VerticleBase {
         if (stopped || fold.stream.isDeleted() || Problem.isNotFound(cause)) {
             return;
         }
-        fold.failures++;
+        int failures = fold.countFailure();
         figures.failures.increment();
         figures.failing.add(fold.stream);
-        long backoffNs = Math.min(BACKOFF_NS_MAX, BACKOFF_NS_MIN << Math.min(10, fold.failures));
+        long backoffNs = Math.min(BACKOFF_NS_MAX, BACKOFF_NS_MIN << Math.min(10, failures));
         String reason = String.valueOf(cause.getMessage());
         fold.failed(clock.wallMs(), reason, clock.monotonicNs() + backoffNs, cycle.overRetained(fold));
         boolean liveLogAway =
                 cause instanceof LiveLogException known && known.kind().retryable();
-        if (fold.failures == 1 && !liveLogAway) {
+        if (failures == 1 && !liveLogAway) {
             LOG.error("stream {} can't be folded; nothing is trimmed: {}", fold.stream.id(), cause.getMessage(), cause);
-        } else if (fold.failures == 1) {
+        } else if (failures == 1) {
             LOG.warn("stream {} can't be folded; nothing is trimmed: {}", fold.stream.id(), cause.getMessage());
         } else {
             LOG.warn("stream {} still can't be folded: {}", fold.stream.id(), cause.getMessage());

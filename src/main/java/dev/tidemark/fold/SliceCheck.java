@@ -43,7 +43,7 @@ final class SliceCheck {
         this.slices = slices;
         arrived = new long[fold.stream.stripes()];
         for (int s = 0; s < arrived.length; s++) {
-            accounted.add(fold.accounted.get(s).copy());
+            accounted.add(fold.accounted().get(s).copy());
             refused.add(OrdinalSet.of(fold.stream.voided(s)));
             if (!ahead.isEmpty()) {
                 refused.get(s).addAll(ahead.get(s).ranges());
@@ -102,7 +102,7 @@ final class SliceCheck {
                 .flatMap(slice -> IntStream.range(slice.from(), slice.to())
                         .filter(i -> slice.chunk().stripe(i) == stripe)
                         .mapToObj(slice.chunk()::position))
-                .reduce(fold.lastArchived.get(stripe), Position::max);
+                .reduce(fold.lastArchived(stripe), Position::max);
         OrdinalSet explained = accounted.get(stripe).copy();
         explained.addAll(refused.get(stripe).ranges());
         return explained.missingThrough(lastOrdinal).stream()
@@ -219,7 +219,7 @@ final class SliceCheck {
         StripeSnapshot memory = fold.stream.snapshot(stripe);
         boolean isLost = kind == Loss.Kind.HOLE;
         Loss known = isLost && !fold.isRefolding() ? memory.losses().withAnyOf(ordinals) : null;
-        Position from = known == null ? fold.startWatermark : known.from();
+        Position from = known == null ? fold.startWatermark() : known.from();
         // Readers of the live log have got the floor as the end.
         Position end = isLost && !memory.hasWindow() && memory.floorOrdinal() == ordinals.last()
                 ? memory.floor()
@@ -228,8 +228,8 @@ final class SliceCheck {
             end = known.ordinals().contains(ordinals.last()) ? known.through() : Position.MAX;
         }
         // Where ids rise with ordinals, the hole lies between its neighbours. Another stripe may have moved W past it.
-        Position below = fold.lastArchived.get(stripe);
-        below = below.equals(fold.startWatermark) ? Position.min(below, from) : below;
+        Position below = fold.lastArchived(stripe);
+        below = below.equals(fold.startWatermark()) ? Position.min(below, from) : below;
         for (Slice slice : memory.hasWindow() ? List.<Slice>of() : slices) {
             for (int i = slice.from(); i < slice.to(); i++) {
                 if (slice.chunk().stripe(i) == stripe) {

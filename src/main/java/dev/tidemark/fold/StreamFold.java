@@ -15,103 +15,159 @@ import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
-import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
-/** The fold's knowledge of one stream. Everything but {@link #status} belongs to the fold/trim verticle. */
+/** The fold's knowledge of one stream, and the state of its cycle. Everything but {@link #status} belongs to the fold/trim verticle. */
 final class StreamFold {
     /** Number of events in a span. The live log is trimmed in steps of this size. */
     private static final int SPAN_EVENTS = 64;
 
+    /** The states of a cycle, in their order. A cycle may end in any of the last three. */
+    enum State {
+        RESTING,
+        /** The stream waits for its turn. */
+        QUEUED,
+        /** The cycle only waits for its stream to open. The opening may need the lane, to store a loss. */
+        OPENING,
+        RUNNING,
+        /** The cycle has given up its turn, to wait for an fsync. */
+        OUT_OF_TURN
+    }
+
+    /** The states of the copy of W in Redis. */
+    private enum Copy {
+        DONE,
+        UNDER_WAY,
+        /** W has changed while a copy is under way. */
+        OUTDATED
+    }
+
+    /** The worker that runs the cycles. By default, a stream has it alone. */
+    interface Lane {
+        /** Notes that the cycle only waits for Redis from now on. */
+        default void leave(StreamFold fold) {}
+
+        /** Waits for an fsync without holding the lane. The result completes on the lane. */
+        default Future<Void> awaitOutside(StreamFold fold, CompletableFuture<Void> force) {
+            return Future.fromCompletionStage(force);
+        }
+    }
+
     final LiveStream stream;
     final ArchiveAppender archive;
-    TrimIndex spans = new TrimIndex();
-    ProducerCheckpoints producers;
+    private final Lane lane;
 
-    /** True if the archive has been looked at since the start, or since it lost files. */
-    boolean known;
-    /** True once the live log was looked at, too. */
-    boolean knowsLiveLog;
-    /** End of the archive at the last look, or after the last slice. */
-    Position archivedThrough = Position.ZERO;
-    /** W before files of the archive were lost, while what they held is searched for; else {@link Position#ZERO}. */
-    Position refoldThrough = Position.ZERO;
-    /** True while a cycle is under way. */
-    boolean running;
-    /** True while the cycle only waits for its stream to open. The opening may need the lane, to store a loss. */
-    boolean isOpening;
-
-    /** Tells the lane that the cycle under way only waits for Redis from now on. */
-    Runnable leaveLane = () -> {};
-
-    /** Lets the cycle under way wait for a force outside the lane. The result completes on the lane. */
-    Function<CompletableFuture<Void>, Future<Void>> awaitOutside = Future::fromCompletionStage;
-    /** True if the cycle under way has given up its turn for a force. */
-    boolean isOutOfTurn;
-    /** The force that the cycle waits for; null if there is none. */
-    private ArchiveAppender.@Nullable Force forcing;
-    /** Tasks to run when the slice of that force is published, or has failed. */
-    private List<Runnable> afterForce = new ArrayList<>();
-    /** True while the stream waits for its turn. */
-    boolean queued;
-    /** The callers that wait for the cycle under way, and for the one after that. */
-    final List<Promise<Position>> waiting = new ArrayList<>(1);
-
-    final List<Promise<Position>> waitingForNext = new ArrayList<>();
-    /** Tasks to run when the cycle under way has ended. */
-    final List<Runnable> afterwards = new ArrayList<>();
-
-    /** Two flags: a copy of the seam is on its way to Redis, and W has changed since. */
-    boolean copying;
-
-    boolean copyAgain;
-    /** Tasks to run when Redis has answered the copy under way. */
-    private List<Runnable> afterCopy = new ArrayList<>();
-
+    // The cycle.
+    private State state = State.RESTING;
+    /** True if a caller other than retention waits for the fold. */
+    private boolean isUrgent;
     /** Slices that the stream may still fold before others have their turn. */
     private int slicesLeft = Integer.MAX_VALUE;
-
     /** True if the last cycle ended only because its turn was over. There is more to fold then. */
-    boolean turnOver;
-    /** True if a caller other than retention waits for the fold. */
-    boolean urgent;
+    private boolean isTurnOver;
+    /** The callers that wait for the cycle under way, and for the one after that. */
+    private final List<Promise<Position>> waiting = new ArrayList<>(1);
 
-    /** Archived ordinals by stripe; empty before they are known. */
-    List<OrdinalSet> accounted = List.of();
+    private final List<Promise<Position>> waitingForNext = new ArrayList<>();
+    /** The force that the cycle waits for; null if there is none. */
+    private ArchiveAppender.@Nullable Force forcing;
 
-    /** The newest archived event of each stripe. Begins with W at the start. */
-    List<Position> lastArchived = List.of();
+    private Copy copy = Copy.DONE;
+    /** Tasks to run when the cycle has ended, when the slice of its force is published or has failed, and when W is copied. */
+    private final List<Runnable> afterCycle = new ArrayList<>();
 
+    private final List<Runnable> afterForce = new ArrayList<>();
+    private final List<Runnable> afterCopy = new ArrayList<>();
+
+    // The archive.
+    private ProducerCheckpoints producers;
+    /** Archived ordinals by stripe; empty until they are known, and again when files are lost. */
+    private List<OrdinalSet> accounted = List.of();
     /** Number of archived ordinals, of all stripes. */
-    long archivedOrdinal;
+    private long archivedOrdinal;
+    /** End of the archive at the last check, or after the last slice. */
+    private Position archivedThrough = Position.ZERO;
+    /** The newest archived event of each stripe. Begins with {@link #startWatermark}. */
+    private List<Position> lastArchived = List.of();
+    /** W before files of the archive were lost, while their events are searched for; else {@link Position#ZERO}. */
+    private Position refoldThrough = Position.ZERO;
+    /** End of the archive when its ordinals became known, and their number. */
+    private Position startWatermark = Position.ZERO;
 
-    long liveFloorOrdinal;
+    private long startOrdinal;
+
+    // The live log.
+    private boolean knowsLiveLog;
+    private FoldStatus.@Nullable LiveLog liveLog;
     /** Oldest entry known to be in the live log; {@link Position#ZERO} if no folded entry is there. */
-    Position firstLive = Position.ZERO;
+    private Position firstLive = Position.ZERO;
+    /** Number of ordinals before the live log. */
+    private long liveFloorOrdinal;
 
-    /** End of the archive at the last look, and its number of ordinals. */
-    Position startWatermark = Position.ZERO;
+    private TrimIndex spans = new TrimIndex();
+    /** True if the spans reach back far enough before {@link #startWatermark} for a limit in bytes. */
+    private boolean bytesLearned;
 
-    long startOrdinal;
-    /** True if the spans reach back far enough before that end for a limit in bytes. */
-    boolean bytesLearned;
+    private Position trimmedBelow = Position.ZERO;
 
-    FoldStatus.@Nullable LiveLog liveLog;
-    Position trimmedBelow = Position.ZERO;
-    int failures;
+    // The outcome.
+    private int failures;
     /** Reason why the last trim failed; empty if it didn't. */
-    String trimTrouble = "";
+    private String trimTrouble = "";
 
-    long foldedEvents;
-    long trimmedEvents;
+    private long foldedEvents;
+    private long trimmedEvents;
 
     /** Read by any thread. */
     private volatile FoldStatus status = FoldStatus.NONE;
 
     StreamFold(LiveStream stream, ArchiveAppender archive) {
+        this(stream, archive, new Lane() {});
+    }
+
+    StreamFold(LiveStream stream, ArchiveAppender archive, Lane lane) {
         this.stream = stream;
         this.archive = archive;
+        this.lane = lane;
         this.producers = new ProducerCheckpoints(archive, stream.stripes());
+    }
+
+    // ---- the archive ----
+
+    boolean knowsArchive() {
+        return !accounted.isEmpty();
+    }
+
+    List<OrdinalSet> accounted() {
+        return accounted;
+    }
+
+    long archivedOrdinal() {
+        return archivedOrdinal;
+    }
+
+    Position archivedThrough() {
+        return archivedThrough;
+    }
+
+    Position lastArchived(int stripe) {
+        return lastArchived.get(stripe);
+    }
+
+    Position refoldThrough() {
+        return refoldThrough;
+    }
+
+    Position startWatermark() {
+        return startWatermark;
+    }
+
+    long startOrdinal() {
+        return startOrdinal;
+    }
+
+    ProducerCheckpoints producers() {
+        return producers;
     }
 
     /**
@@ -119,11 +175,10 @@ final class StreamFold {
      * is learnt anew.
      */
     void proven(Position through) {
-        if (!known || !through.equals(archivedThrough)) {
+        if (!knowsArchive() || !through.equals(archivedThrough)) {
             refoldThrough = through.isBefore(archive.watermark()) ? archive.watermark() : Position.ZERO;
         }
-        if (known && !through.equals(archivedThrough)) {
-            known = false;
+        if (knowsArchive() && !through.equals(archivedThrough)) {
             accounted = List.of();
             spans = new TrimIndex();
             bytesLearned = false;
@@ -173,6 +228,7 @@ final class StreamFold {
         accounted = List.copyOf(ordinals);
         archivedOrdinal = countArchived();
         startOrdinal = archivedOrdinal;
+        knowsLiveLog = false;
         startWatermark = archive.readableThrough();
         lastArchived = new ArrayList<>(Collections.nCopies(stream.stripes(), startWatermark));
     }
@@ -221,27 +277,144 @@ final class StreamFold {
         }
     }
 
+    // ---- the live log ----
+
+    boolean knowsLiveLog() {
+        return knowsLiveLog;
+    }
+
+    Position firstLive() {
+        return firstLive;
+    }
+
+    long liveFloorOrdinal() {
+        return liveFloorOrdinal;
+    }
+
+    TrimIndex spans() {
+        return spans;
+    }
+
+    /** Takes the beginning and size of the live log. */
+    void liveLogIs(Position firstEntry, long floorOrdinal, FoldStatus.LiveLog seen) {
+        knowsLiveLog = true;
+        firstLive = firstEntry;
+        liveFloorOrdinal = floorOrdinal;
+        liveLog = seen;
+    }
+
+    /** True if a trim below a position may remove an entry. */
+    boolean hasLiveBelow(Position below) {
+        return !firstLive.equals(Position.ZERO) && firstLive.isBefore(below) && below.isAfter(trimmedBelow);
+    }
+
+    void trimmed(Position below, long events) {
+        trimmedEvents += events;
+        trimmedBelow = below;
+        spans.trimmed(below);
+    }
+
+    void learnedBytes() {
+        bytesLearned = true;
+    }
+
     /** True if the spans cover all bytes that are folded and live, or as many as a limit in bytes needs. */
     boolean knowsBytes() {
         return bytesLearned || liveFloorOrdinal >= startOrdinal;
     }
 
+    // ---- the cycle ----
+
+    State state() {
+        return state;
+    }
+
+    boolean isRunning() {
+        return state != State.RESTING && state != State.QUEUED;
+    }
+
+    boolean isUrgent() {
+        return isUrgent;
+    }
+
+    /** Adds a caller that waits for a cycle that begins after now. True if the stream needs a place in the queue, or a better one. */
+    boolean await(Promise<Position> caller, boolean urgent) {
+        boolean needsPlace = state == State.RESTING || (state == State.QUEUED && urgent && !isUrgent);
+        isUrgent |= urgent;
+        (isRunning() ? waitingForNext : waiting).add(caller);
+        if (urgent) {
+            hurry();
+        }
+        return needsPlace;
+    }
+
+    void queued() {
+        state = State.QUEUED;
+    }
+
+    /** Takes the stream out of the queue, for a cycle. */
+    void called() {
+        state = State.OPENING;
+    }
+
     /** Begins a turn of at most this many slices. */
     void beginTurn(int slices) {
         slicesLeft = slices;
-        isOutOfTurn = false;
-        turnOver = false;
+        isTurnOver = false;
+    }
+
+    void opened() {
+        state = State.RUNNING;
+    }
+
+    /** Ends the cycle, and returns the callers that get its outcome. Nobody does if it only needs another turn. */
+    List<Promise<Position>> end(boolean succeeded) {
+        state = State.RESTING;
+        if (succeeded && isTurnOver) {
+            return List.of();
+        }
+        List<Promise<Position>> served = takeAll(waiting);
+        waiting.addAll(takeAll(waitingForNext));
+        isUrgent = false;
+        return served;
+    }
+
+    /** Runs the tasks that have waited for the cycle's end. True if the stream then needs another place in the queue. */
+    boolean afterEnd() {
+        takeAll(afterCycle).forEach(Runnable::run);
+        return state == State.RESTING && !waiting.isEmpty();
+    }
+
+    private static <T> List<T> takeAll(List<T> from) {
+        List<T> taken = List.copyOf(from);
+        from.clear();
+        return taken;
     }
 
     /** Takes one slice of this turn. False if none is left: other streams come first now. */
     boolean takeSliceOfTurn() {
-        turnOver = slicesLeft-- <= 0;
-        return !turnOver;
+        isTurnOver = slicesLeft-- <= 0;
+        return !isTurnOver;
     }
 
     /** Ends the turn before its next slice. */
     void endTurn() {
         slicesLeft = 0;
+    }
+
+    void askForAnotherTurn() {
+        isTurnOver = true;
+    }
+
+    /** See {@link Lane#leave}. */
+    void leaveLane() {
+        lane.leave(this);
+    }
+
+    /** Notes that other streams are folded while this one waits for an fsync. */
+    void giveUpTurn() {
+        state = State.OUT_OF_TURN;
+        endTurn();
     }
 
     /** True if the archive has more bytes than retention allows, and a file that can go. */
@@ -256,14 +429,14 @@ final class StreamFold {
             return Future.succeededFuture();
         }
         forcing = force;
-        if (urgent || !afterwards.isEmpty()) {
+        if (isUrgent || !afterCycle.isEmpty()) {
             hurry();
         }
-        return awaitOutside.apply(force.done());
+        return lane.awaitOutside(this, force.done());
     }
 
     /** Lets a force that the cycle waits for begin now. */
-    void hurry() {
+    private void hurry() {
         if (forcing != null) {
             forcing.hurry().run();
         }
@@ -282,31 +455,75 @@ final class StreamFold {
     /** Notes that the slice of a force is published, or has failed. */
     void forced() {
         forcing = null;
-        if (!afterForce.isEmpty()) {
-            List<Runnable> tasks = afterForce;
-            afterForce = new ArrayList<>();
-            tasks.forEach(Runnable::run);
+        takeAll(afterForce).forEach(Runnable::run);
+    }
+
+    /** Runs a task when no cycle uses the archive. */
+    void betweenCycles(Runnable task) {
+        if (isRunning() && state != State.OPENING) {
+            afterCycle.add(task);
+            hurry();
+        } else {
+            task.run();
         }
     }
 
     /** Runs {@code next} when nothing of the stream is under way any more. */
     void whenQuiet(Runnable next) {
-        if (running) {
-            afterwards.add(() -> whenQuiet(next));
+        if (isRunning()) {
+            afterCycle.add(() -> whenQuiet(next));
             hurry();
-        } else if (copying) {
+        } else if (isCopying()) {
             afterCopy.add(() -> whenQuiet(next));
         } else {
             next.run();
         }
     }
 
-    void copied() {
-        if (!afterCopy.isEmpty()) {
-            List<Runnable> tasks = afterCopy;
-            afterCopy = new ArrayList<>();
-            tasks.forEach(Runnable::run);
+    // ---- the copy of W ----
+
+    boolean isCopying() {
+        return copy != Copy.DONE;
+    }
+
+    /** True if a copy may begin now. Otherwise another one follows the copy under way. */
+    boolean beginCopy() {
+        copy = isCopying() ? Copy.OUTDATED : Copy.UNDER_WAY;
+        return copy == Copy.UNDER_WAY;
+    }
+
+    /** @param again runs if W has changed meanwhile */
+    void copied(Runnable again) {
+        boolean isOutdated = copy == Copy.OUTDATED;
+        copy = Copy.DONE;
+        if (isOutdated && !stream.isDeleted()) {
+            again.run();
         }
+        takeAll(afterCopy).forEach(Runnable::run);
+    }
+
+    // ---- the outcome ----
+
+    long foldedEvents() {
+        return foldedEvents;
+    }
+
+    long trimmedEvents() {
+        return trimmedEvents;
+    }
+
+    String trimTrouble() {
+        return trimTrouble;
+    }
+
+    /** @param failure null if the trim has succeeded */
+    void trimEnded(@Nullable Throwable failure) {
+        trimTrouble = failure == null ? "" : String.valueOf(failure.getMessage());
+    }
+
+    /** Counts a failed cycle, and returns the number of failures in a row. */
+    int countFailure() {
+        return ++failures;
     }
 
     FoldStatus status() {

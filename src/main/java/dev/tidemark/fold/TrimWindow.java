@@ -32,11 +32,12 @@ final class TrimWindow {
         if (wanted.keepEvents() < memory.lastOrdinal()) {
             long gone = memory.lastOrdinal() - wanted.keepEvents();
             Position firstKept = memory.positionOf(gone + 1);
-            below = Position.max(below, firstKept != null ? firstKept : behind(fold.spans.endingAtOrBelow(gone)));
+            below = Position.max(
+                    below, firstKept != null ? firstKept : behind(fold.spans().endingAtOrBelow(gone)));
         }
         if (wanted.keepBytes() < Long.MAX_VALUE) {
             long unfolded = memory.payloadBytesAfter(fold.archive.readableThrough());
-            below = Position.max(below, behind(fold.spans.beyondBytes(Math.max(0, wanted.keepBytes() - unfolded))));
+            below = Position.max(below, behind(fold.spans().beyondBytes(Math.max(0, wanted.keepBytes() - unfolded))));
         }
         return below;
     }
@@ -47,21 +48,19 @@ final class TrimWindow {
 
     /**
      * Takes the start and size of the live log from memory, at the first fold of a new young stream. Nothing was trimmed yet, and most such
-     * streams have only this fold, so Redis is spared three commands for each. False for any other fold.
+     * streams have only this fold, so Redis is spared three commands for each. Does nothing for any other fold.
      */
-    static boolean knowsFromMemory(StreamFold fold) {
+    static void learnFromMemory(StreamFold fold) {
         if (!fold.stream.isNewAndYoung() || !fold.archive.provenThrough().equals(Position.ZERO)) {
-            return false;
+            return;
         }
         StreamSnapshot memory = fold.stream.snapshot();
         Position first = memory.floor().equals(Position.ZERO) ? memory.positionOf(1) : null;
-        if (first == null) {
-            return false;
+        if (first != null) {
+            long last = memory.lastOrdinal();
+            fold.liveLogIs(
+                    first, 0, new FoldStatus.LiveLog(first, last, memory.payloadBytesAfter(Position.ZERO), last));
         }
-        fold.firstLive = first;
-        fold.liveLog = new FoldStatus.LiveLog(
-                first, memory.lastOrdinal(), memory.payloadBytesAfter(Position.ZERO), memory.lastOrdinal());
-        return true;
     }
 
     // ---- answers of Redis ----
@@ -85,7 +84,7 @@ final class TrimWindow {
                                 // acknowledged
                                 // yet.
                                 floor += none
-                                        ? fold.accounted.get(s).count()
+                                        ? fold.accounted().get(s).count()
                                         : events.get(0).ordinal() - 1;
                                 first = none
                                         ? first
@@ -95,13 +94,14 @@ final class TrimWindow {
                                         : Position.min(oldest, events.get(0).id());
                             }
                             long lastOrdinal = fold.stream.snapshot().lastOrdinal();
-                            fold.firstLive = first.equals(Position.MAX) ? Position.ZERO : first;
-                            fold.liveFloorOrdinal = floor;
-                            fold.liveLog = new FoldStatus.LiveLog(
-                                    oldest.equals(Position.MAX) ? Position.ZERO : oldest,
-                                    Math.max(0, lastOrdinal - floor),
-                                    state.bytes(),
-                                    lastOrdinal);
+                            fold.liveLogIs(
+                                    first.equals(Position.MAX) ? Position.ZERO : first,
+                                    floor,
+                                    new FoldStatus.LiveLog(
+                                            oldest.equals(Position.MAX) ? Position.ZERO : oldest,
+                                            Math.max(0, lastOrdinal - floor),
+                                            state.bytes(),
+                                            lastOrdinal));
                             return null;
                         }));
     }
@@ -121,8 +121,8 @@ final class TrimWindow {
         if (wanted.keepBytes() == Long.MAX_VALUE || fold.knowsBytes()) {
             return learnOldest(fold, wanted);
         }
-        fold.spans.forgetThrough(fold.startOrdinal);
-        return learnBytes(fold, fold.startWatermark.next(), fold.startOrdinal, wanted.keepBytes())
+        fold.spans().forgetThrough(fold.startOrdinal());
+        return learnBytes(fold, fold.startWatermark().next(), fold.startOrdinal(), wanted.keepBytes())
                 .compose(learnt -> learnOldest(fold, wanted));
     }
 
@@ -136,7 +136,7 @@ final class TrimWindow {
                     }
                     Span seen = Span.of(pages, lowest, before);
                     if (seen.count > 0) {
-                        fold.spans.addOldest(before.previous(), lastOrdinal, seen.bytes);
+                        fold.spans().addOldest(before.previous(), lastOrdinal, seen.bytes);
                     }
                     long below = lastOrdinal - seen.count;
                     if (!lowest.equals(Position.ZERO) && seen.bytes <= left) {
@@ -144,9 +144,9 @@ final class TrimWindow {
                     }
                     if (!lowest.equals(Position.ZERO)) {
                         // Entries below are beyond the limit, however many there are.
-                        fold.spans.addOldest(lowest.previous(), below, 0);
+                        fold.spans().addOldest(lowest.previous(), below, 0);
                     }
-                    fold.bytesLearned = true;
+                    fold.learnedBytes();
                     return Future.succeededFuture();
                 });
     }
@@ -157,7 +157,7 @@ final class TrimWindow {
      */
     private Future<Boolean> learnOldest(StreamFold fold, TrimBounds.Bounds wanted) {
         long gone = fold.stream.snapshot().lastOrdinal() - wanted.keepEvents();
-        long oldest = fold.spans.oldestOrdinal();
+        long oldest = fold.spans().oldestOrdinal();
         // A short live log is trimmed to the event, also if memory no longer has that event.
         boolean isSought = fold.stream.stripes() == 1
                 && wanted.keepEvents() <= fold.stream.settings().tailCapacity()
@@ -165,13 +165,13 @@ final class TrimWindow {
                 && fold.stream.snapshot().positionOf(gone + 1) == null;
         boolean unknown = oldest == 0
                 || (isSought && oldest > gone)
-                || oldest > fold.liveFloorOrdinal + Math.max(PAGE, wanted.slackEvents());
-        if (!unknown || gone <= fold.liveFloorOrdinal || fold.liveFloorOrdinal >= fold.archivedOrdinal) {
+                || oldest > fold.liveFloorOrdinal() + Math.max(PAGE, wanted.slackEvents());
+        if (!unknown || gone <= fold.liveFloorOrdinal() || fold.liveFloorOrdinal() >= fold.archivedOrdinal()) {
             return Future.succeededFuture(false);
         }
         Position watermark = fold.archive.readableThrough();
         // A pack that the last trim has left may have events below, which count as gone.
-        Position after = fold.firstLive.previous();
+        Position after = fold.firstLive().previous();
         return pages(fold, stripe -> reader.range(fold.stream.stripe(stripe), after, watermark, PAGE))
                 .map(pages -> {
                     Position highest = watermark;
@@ -185,7 +185,7 @@ final class TrimWindow {
                     }
                     Span seen = Span.of(pages, Position.ZERO, highest.next());
                     if (seen.count > 0) {
-                        fold.spans.addOldest(highest, fold.liveFloorOrdinal + seen.count, seen.bytes);
+                        fold.spans().addOldest(highest, fold.liveFloorOrdinal() + seen.count, seen.bytes);
                     }
                     return seen.count > 0;
                 });

@@ -473,6 +473,17 @@ class PackageRulesTest {
     static final ArchRule ONE_STEP_HIDES_ERASED_EVENTS =
             onlyCalledBy("read[.]merge[.]VisibleEvents|event[.]Erasure", Erasure.class, "forReader");
 
+    @ArchTest
+    static final ArchRule ONLY_A_FOLD_WRITES_ITS_FIELDS = fields().that()
+            .areDeclaredInClassesThat()
+            .haveSimpleName("StreamFold")
+            .and()
+            .doNotHaveName("stream")
+            .and()
+            .doNotHaveName("archive")
+            .should()
+            .bePrivate();
+
     /** The rules for losses are pure, so that a table can test them. */
     @ArchTest
     static final ArchRule LOSS_RULES_USE_NO_FUTURE_CLOCK_OR_LOGGER = classes()

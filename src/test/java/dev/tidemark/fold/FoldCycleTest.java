@@ -169,7 +169,7 @@ class FoldCycleTest {
         world.keeper.liveLog.refuse(Kind.NOT_NOW, command);
         succeeded(world.run());
         assertEquals(numbers(1, 10), world.archived(), "memory is folded without Redis");
-        assertEquals(command != Command.COPY_SEAM, !world.fold().trimTrouble.isEmpty());
+        assertEquals(command != Command.COPY_SEAM, !world.fold().trimTrouble().isEmpty());
         assertEquals(numbers(command == Command.COPY_SEAM ? 8 : 1, 10), world.keeper.live());
         assertEquals(numbers(1, 10), world.stored());
         world.keeper.liveLog.accept();

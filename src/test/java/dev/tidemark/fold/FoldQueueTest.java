@@ -2,6 +2,7 @@ package dev.tidemark.fold;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNull;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.tidemark.archive.MemoryArchive;
 import dev.tidemark.event.Event;
@@ -14,6 +15,7 @@ import dev.tidemark.event.id.StreamId;
 import dev.tidemark.event.id.StreamName;
 import dev.tidemark.keeper.FixedStream;
 import dev.tidemark.keeper.Snapshots;
+import io.vertx.core.Promise;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -60,7 +62,7 @@ class FoldQueueTest {
         queue.add(fold("old", 3_000));
         StreamFold wanted = fold("wanted", 10);
         queue.add(wanted);
-        wanted.urgent = true;
+        assertTrue(wanted.await(Promise.promise(), true));
         queue.add(wanted);
         assertEquals(List.of("wanted", "old"), drain());
     }

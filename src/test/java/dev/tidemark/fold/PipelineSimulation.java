@@ -288,7 +288,7 @@ class PipelineSimulation implements Simulation {
 
     private void fold() {
         if (!folding.isComplete()
-                || fold.copying
+                || fold.isCopying()
                 || !world.liveStream().snapshot().isOpen()) {
             return;
         }
@@ -309,7 +309,7 @@ class PipelineSimulation implements Simulation {
     }
 
     private void prune() {
-        if (folding.isComplete() && !fold.copying) {
+        if (folding.isComplete() && !fold.isCopying()) {
             pruning.step(keptMs(world.liveStream()), tier.of(world.liveStream().id()));
             if (world.archive.isDead()) {
                 kill();
@@ -772,7 +772,7 @@ class PipelineSimulation implements Simulation {
         for (int i = 0; i < 10; i++) {
             loop.drain();
             world.seal();
-            if (folding.isComplete() && !fold.copying) {
+            if (folding.isComplete() && !fold.isCopying()) {
                 folding = cycle.run(fold);
             }
             pass(400);

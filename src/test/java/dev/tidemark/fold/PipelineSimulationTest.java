@@ -285,7 +285,7 @@ class PipelineSimulationTest {
                 return new FoldCycle(of, of.liveLog, trimmer, new Windows(), safe, of.clock) {
                     @Override
                     Future<Boolean> endSearch(StreamFold fold) {
-                        fold.refoldThrough = Position.ZERO;
+                        fold.searched(List.of());
                         return Future.succeededFuture(true);
                     }
                 };

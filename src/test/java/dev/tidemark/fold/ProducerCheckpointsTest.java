@@ -48,7 +48,7 @@ class ProducerCheckpointsTest {
     }
 
     private List<Long> seqs() {
-        return world.fold().producers.requests(0).stream()
+        return world.fold().producers().requests(0).stream()
                 .map(StoredRequest::producer)
                 .map(Producer::seq)
                 .toList();
