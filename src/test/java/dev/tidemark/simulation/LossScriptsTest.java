@@ -40,6 +40,21 @@ class LossScriptsTest {
     }
 
     @Test
+    void aNewestEntryThatIsDeletedBelowAFenceIsAGapAfterAKill() throws Exception {
+        play(SERVER, FOLDERS, s -> {
+            s.archive("s", "one");
+            Position lost = s.append("s", "lost");
+            s.world.redis.dropConnections();
+            s.runUntil(
+                    "the stream is fenced",
+                    () -> s.world.redis.isFenced(s.kept("s").stripe(0)));
+            s.world.redis.removeByOthers(s.kept("s").stripe(0), lost);
+            s.killAndStart();
+            s.assertLacks("s", lost, "one");
+        });
+    }
+
+    @Test
     void aStopWithoutRedisIsNotClean() throws Exception {
         play(SERVER, FOLDERS, s -> {
             s.create("s", Map.of());
