@@ -64,8 +64,13 @@ final class BackupRequests implements BackupSource {
     private final Dice dice;
     private final Meanwhile meanwhile;
 
-    /** True if the next segment may be spoiled on its way. The backup asks twice, so never two in a row are. */
+    /** The last segment that has arrived. The backup asks twice, so a repeated one is never spoiled. */
+    private Asked last;
+
+    /** True if the next segment may be spoiled on its way. */
     private boolean maySpoil = true;
+
+    private record Asked(Part part, Position after) {}
 
     BackupRequests(World world, Site site, Dice dice, Meanwhile meanwhile) {
         this.world = world;
@@ -168,6 +173,9 @@ final class BackupRequests implements BackupSource {
             byte[] piece = piece(name, copy, number);
             if (piece.length == 0) {
                 world.trace("< segment of " + name + " in " + number + " pieces");
+                Asked asked = new Asked(part, after);
+                maySpoil &= !asked.equals(last);
+                last = asked;
                 return new ByteArrayInputStream(carried(segment.getBytes()));
             }
             segment.appendBytes(piece);
