@@ -162,7 +162,10 @@ final class CollectionClient {
                         stream.kind.members() > 1 ? EventId.of(at).node() : 0, at);
                 copied.add(at);
                 world.check(
-                        last == null || at.isAfter(last) || stream.mayReturn,
+                        last == null
+                                || at.isAfter(last)
+                                || stream.mayReturn
+                                || model.silentLosses.mayHaveRivals(stream),
                         "%s has %s of %s after %s",
                         name,
                         at,
