@@ -67,6 +67,7 @@ class MemoryScriptsTest {
     void aRepeatedRangeBringsItsEventsBack() throws Exception {
         play(SERVER, SMALL_CHUNKS, s -> {
             List<String> all = fill(s, Map.of());
+            assertEquals(20, held(s));
             assertEquals(all, s.read("s").events());
             assertEquals(20, held(s));
             assertEquals(all, s.read("s", true).events());

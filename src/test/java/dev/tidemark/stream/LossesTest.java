@@ -46,6 +46,19 @@ class LossesTest {
     }
 
     @Test
+    void aLossThatIsReadFromTheArchiveKeepsItsCount() {
+        for (long last : List.of((3L << 32) - 1, (3L << 32) + 9)) {
+            Loss unknown = new Loss(0, at(10), at(20), OrdinalRange.lostThrough(last, 0), UNREAD);
+            assertEquals(gap(10, 20), unknown.gap());
+        }
+        assertEquals(
+                2,
+                new Loss(0, at(10), at(20), OrdinalRange.lostThrough(10, 2), UNREAD)
+                        .gap()
+                        .events());
+    }
+
+    @Test
     void theArchiveDoesNotRepeatAListedLoss() {
         Losses losses = Losses.of(loss(END, 10, 50));
         assertEquals(List.of(gap(30, 50)), losses.between(at(30), at(60), List.of(gap(10, 45))));

@@ -15,6 +15,16 @@ public record OrdinalRange(long first, long last) {
         }
     }
 
+    /**
+     * The ordinals up to {@code last} that stand for a number of lost events.
+     *
+     * @param events 0 if nobody knows the number; see {@link #isCounted}
+     */
+    public static OrdinalRange lostThrough(long last, long events) {
+        long blockStart = (last + 1) >>> BLOCK_BITS << BLOCK_BITS;
+        return new OrdinalRange(Math.max(1, events == 0 ? blockStart - 1 : last - events + 1), last);
+    }
+
     public long count() {
         return last - first + 1;
     }

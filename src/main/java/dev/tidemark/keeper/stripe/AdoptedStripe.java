@@ -75,8 +75,9 @@ public final class AdoptedStripe extends StripeOwner {
         memory.openEmpty(archived);
         Gap untold = archived.untold();
         if (untold != null) {
-            long ordinal = archived.endOrdinal();
-            Loss loss = new Loss(0, untold.from(), untold.to(), new OrdinalRange(ordinal, ordinal), Loss.Kind.UNREAD);
+            // The archive ends with the ordinals of this gap.
+            OrdinalRange ordinals = OrdinalRange.lostThrough(archived.endOrdinal(), untold.events());
+            Loss loss = new Loss(0, untold.from(), untold.to(), ordinals, Loss.Kind.UNREAD);
             memory.storeLosses(List.of(placed(loss, archived.watermark()).with(Loss.State.ARCHIVED)));
         }
         context.published.isReachable = true;
