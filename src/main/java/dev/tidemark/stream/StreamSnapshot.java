@@ -119,14 +119,15 @@ public final class StreamSnapshot {
         return sum(StripeSnapshot::lastOrdinal);
     }
 
-    /**
-     * Number of ordinals that were left free for a loss, and so count no event.
-     *
-     * @param onlyLast true for those that no event follows
-     */
-    public long freeOrdinals(boolean onlyLast) {
-        return sum(
-                stripe -> stripe.losses().freeOrdinal() >= (onlyLast ? Math.max(1, stripe.lastOrdinal()) : 1) ? 1 : 0);
+    /** Number of acknowledged events. An ordinal that was left free for a loss counts none. */
+    public long appendedEvents() {
+        return sum(stripe -> stripe.lastOrdinal() - Long.signum(stripe.losses().freeOrdinal()));
+    }
+
+    /** Number of events in the live log, from an earlier count of its ordinals. */
+    public long liveEvents(FoldStatus.LiveLog seen) {
+        long freeAtEnd = sum(stripe -> stripe.losses().freeOrdinal() >= Math.max(1, stripe.lastOrdinal()) ? 1 : 0);
+        return Math.max(0, seen.events() + Math.max(0, lastOrdinal() - seen.lastOrdinal()) - freeAtEnd);
     }
 
     /** True if all events above {@code position} are here. */

@@ -13,10 +13,13 @@ import dev.tidemark.event.id.StreamName;
 import dev.tidemark.event.id.StripeId;
 import dev.tidemark.livelog.FakeLiveLog;
 import dev.tidemark.livelog.LiveLogException;
+import dev.tidemark.read.ReadPage;
 import dev.tidemark.read.ReadRequest;
+import dev.tidemark.read.Reads;
 import dev.tidemark.read.View;
 import dev.tidemark.simulation.machine.World;
 import java.io.IOException;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
@@ -112,6 +115,32 @@ class RangesInGapsTest {
     }
 
     @Test
+    void aGapFromAWindowIsReportedAfterTheWindowIsGone() throws Exception {
+        ShardScene.play(Plan.Kind.SERVER, ShardScene.FOLDERS, s -> {
+            s.create("s", Map.of("acceptance_window", "30s"));
+            Position first = s.append("s", "first");
+            StripeId key = keyOf(s, first);
+            s.run(1_000);
+            var unused = s.flood("s", SURVIVORS);
+            s.eventTimeMs = first.ms();
+            Position lost = s.append("s", "lost");
+            Position entry = s.kept("s").snapshot(0).arrivedThrough();
+            s.eventTimeMs = 0;
+            s.kill();
+            s.world.redis.removeByOthers(key, entry);
+            s.start();
+            s.append("s", "next");
+            s.run(60_000);
+            s.fold("s");
+            s.stopAndStart();
+            assertReported(s, lost);
+            s.create("s", Map.of("acceptance_window", "0s"));
+            s.stopAndStart();
+            assertReported(s, lost);
+        });
+    }
+
+    @Test
     void theFoldPassesAHoleInAQuietStripe() throws Exception {
         ShardScene.play(Plan.Kind.SERVER, "memory.max=1MiB " + ShardScene.FOLDERS, s -> {
             Position lost = appendBeforeManyOthers(s, 30_000);
@@ -156,6 +185,46 @@ class RangesInGapsTest {
             s.start();
             assertReported(s, lost);
             assertFalse(s.kept("s").snapshot().isOpen());
+        });
+    }
+
+    @Test
+    void aSpreadStreamReportsTheGapOfAMemberOnceInBothDirections() throws Exception {
+        NodeScene.play(scene -> {
+            StreamKind kind = StreamKind.SPREAD_WINDOWED;
+            History stream = scene.create(kind);
+            Position lost = scene.append(stream, 1);
+            scene.appendToEach(stream, 12);
+            scene.site().kill(scene.owner(kind, 1), false);
+            StripeId key = new StripeId(stream.id, 0);
+            FakeLiveLog redis = scene.keys(kind, 1);
+            redis.events(key).stream()
+                    .filter(event -> event.id().equals(lost))
+                    .forEach(event -> redis.removeByOthers(key, event.entry()));
+            stream.mayHaveGap = true;
+            scene.site().start();
+            scene.settle();
+            scene.appendToEach(stream, 1);
+            scene.site().run(60_000);
+            scene.drain(scene.owner(kind, 1));
+            scene.site().start();
+            scene.settle();
+            for (Long toMs : new Long[] {null, lost.ms() + 1}) {
+                for (boolean descending : List.of(false, true)) {
+                    ReadRequest request =
+                            new ReadRequest(null, null, null, toMs, Long.MAX_VALUE, descending, View.LIVE, true);
+                    Reads.Scan scan =
+                            scene.shards().call(backend -> backend.reads().scan(kind.stream, request));
+                    List<Gap> gaps = new ArrayList<>();
+                    ReadPage page;
+                    do {
+                        page = scene.shards().call(backend -> scan.next(2, 1 << 16));
+                        gaps.addAll(page.gaps());
+                    } while (!page.end());
+                    assertTrue(page.complete() && History.liesIn(gaps, lost), gaps::toString);
+                    assertEquals(1, gaps.size(), gaps::toString);
+                }
+            }
         });
     }
 }

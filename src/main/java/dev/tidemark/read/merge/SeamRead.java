@@ -75,7 +75,8 @@ public final class SeamRead {
             // These are events that the archive doesn't have yet. The user's Redis is no concern of the seam.
             first = first(snapshot, watermark);
         }
-        long liveEvents = isAdopted ? unfolded(snapshot, watermark) : liveEvents(snapshot, live);
+        long liveEvents =
+                isAdopted ? unfolded(snapshot, watermark) : live == null ? snapshot.count() : snapshot.liveEvents(live);
         long archivedEvents = source.archivedEvents();
         return new Seam(
                 earliest(source, first),
@@ -103,7 +104,7 @@ public final class SeamRead {
     private static long appended(StreamSource source, StreamSnapshot snapshot) {
         return !snapshot.isOpen() && source.stream().stripes() == 1
                 ? source.archive().lastOrdinal(0)
-                : snapshot.lastOrdinal() - snapshot.freeOrdinals(false);
+                : snapshot.appendedEvents();
     }
 
     private static List<Gap> losses(StreamSource source) {
@@ -120,14 +121,6 @@ public final class SeamRead {
 
     private static long unfolded(StreamSnapshot snapshot, Position watermark) {
         return Slice.count(snapshot.after(watermark, Integer.MAX_VALUE, Long.MAX_VALUE));
-    }
-
-    private static long liveEvents(StreamSnapshot snapshot, FoldStatus.@Nullable LiveLog live) {
-        if (live == null) {
-            return snapshot.count();
-        }
-        long ordinals = live.events() + Math.max(0, snapshot.lastOrdinal() - live.lastOrdinal());
-        return Math.max(0, ordinals - snapshot.freeOrdinals(true));
     }
 
     /** The last estimate of Redis, plus the payloads since. */
