@@ -32,7 +32,7 @@ final class JoinedFaults {
         if (losesRedis && late.oneIn(2)) {
             bySteps.put(late.nextInt(steps / 3, steps), () -> new LateBackup(world, late, site, traffic).run());
         }
-        if (losesRedis && plan.inCluster() && dice.oneIn(3)) {
+        if (losesRedis && plan.inCluster() && plan.copiesReservations() && dice.oneIn(2)) {
             bySteps.put(dice.nextInt(steps / 3, steps), new TwoPrimaries(world, dice, site, traffic)::run);
         }
         if (losesRedis && plan.inCluster() && plan.copiesReservations() && dice.oneIn(2)) {

@@ -54,12 +54,32 @@ class JoinedFaultsTest {
 
     @ParameterizedTest(name = "-Dtidemark.seed={0}")
     @MethodSource("seeds")
-    void twoPrimariesLoseOnlyTheEventsOfTheirTime(long seed) throws Exception {
+    void twoPrimariesHideNoLoss(long seed) throws Exception {
+        play(
+                seed,
+                List.of(Plan.Kind.CLUSTER),
+                "redis.replicas=" + seed % 2,
+                (world, dice, site, traffic) -> new TwoPrimaries(world, dice, site, traffic).run());
+    }
+
+    @ParameterizedTest(name = "-Dtidemark.seed={0}")
+    @MethodSource("seeds")
+    void aStaleReplicaHidesNoLoss(long seed) throws Exception {
+        play(
+                seed,
+                List.of(Plan.Kind.CLUSTER),
+                "redis.replicas=" + seed % 2,
+                (world, dice, site, traffic) -> new StaleReplica(world, dice, site, traffic).run());
+    }
+
+    @ParameterizedTest(name = "-Dtidemark.seed={0}")
+    @MethodSource("seeds")
+    void clocksThatAreAheadHideNoLoss(long seed) throws Exception {
         play(
                 seed,
                 List.of(Plan.Kind.CLUSTER),
                 "",
-                (world, dice, site, traffic) -> new TwoPrimaries(world, dice, site, traffic).run());
+                (world, dice, site, traffic) -> new ClockAhead(world, dice, site, traffic).run());
     }
 
     @ParameterizedTest(name = "-Dtidemark.seed={0}")

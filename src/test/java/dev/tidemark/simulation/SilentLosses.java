@@ -56,7 +56,7 @@ final class SilentLosses {
         }
     }
 
-    /** cluster.md: all nodes have died just now, and Redis is restored from a backup. Uploaded events stay. */
+    /** guarantees.md: all nodes have died just now, and Redis is restored from a backup. Uploaded events stay. */
     void allNodesLostWithOlderRedis(long copiedMs) {
         allowFrom("all nodes lost with an older Redis", copiedMs, (stream, event) -> event.mayBeLost)
                 .run();
@@ -71,14 +71,6 @@ final class SilentLosses {
         int count = site.plan.shards();
         return allowRivalsFrom(
                 "an unsafe take-over", pausedMs, (stream, event) -> shards.contains(shardOf(stream, event, count)));
-    }
-
-    /**
-     * {@code cluster.unsafe_takeover}, or an older node: Redis has two primaries from now on, until the result has run. Each side lacks the
-     * events of the other, and the side that claims the tier last decides which stay.
-     */
-    Runnable twoPrimaries() {
-        return allowRivalsFrom("two primaries without copies", world.time.elapsedMs(), (stream, event) -> true);
     }
 
     private Runnable allowRivalsFrom(String name, long fromMs, BiPredicate<History, History.Sent> isMeant) {

@@ -373,7 +373,7 @@ final class Site {
 
     /** Waits until a cluster has begun the copies of its reservations, which takes some seconds after its first start. */
     void awaitCopies() throws IOException {
-        for (int left = 60; plan.copiesReservations() && !hasCopies(); left--) {
+        for (int left = 60; !hasCopies(); left--) {
             world.check(left > 0, "the reservations are never copied");
             run(1_000);
         }

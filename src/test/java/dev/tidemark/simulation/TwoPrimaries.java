@@ -27,9 +27,6 @@ record TwoPrimaries(World world, Dice dice, Site site, Traffic traffic) {
         world.redisReports.wasReplica = true;
         int replicas = dice.nextInt(2);
         world.prefixes.forEach(keys -> keys.replicas = replicas);
-        Runnable endAllowance = site.plan.copiesReservations()
-                ? () -> {}
-                : traffic.model().silentLosses.twoPrimaries();
         for (int left = 3 + dice.nextInt(13); left > 0; left--) {
             site.misledTo = dice.oneIn(2) ? stays : null;
             site.trouble(2_000);
@@ -47,7 +44,6 @@ record TwoPrimaries(World world, Dice dice, Site site, Traffic traffic) {
         traffic.model().lose(false);
         site.trouble(REUNION_MS);
         world.time.run(REUNION_MS);
-        endAllowance.run();
         while (site.processes.size() > site.plan.processes()) {
             site.stop(dice.oneOf(site.processes), false);
         }

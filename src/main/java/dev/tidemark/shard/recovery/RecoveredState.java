@@ -43,7 +43,7 @@ public record RecoveredState(
         boolean redisMayHaveLost = left.doubts(evidence.redis().runId())
                 || (outdated && restored)
                 || evidence.redis().forgotYoung();
-        String reason = outdated ? "the archive is newer than the rest of the data directory" : doubt(left, evidence);
+        String reason = outdated ? whyOutdated(evidence) : doubt(left, evidence);
         String doubt = olderCopy(left, evidence)
                 .orElse(redisMayHaveLost && !reason.isEmpty() ? reason + ", and Redis was restarted" : "");
         long knownMs = Math.max(left.highMs(), evidence.copies().laterHighMs());
@@ -74,6 +74,12 @@ public record RecoveredState(
         return (ownerIsForgotten && evidence.hadStreams())
                 || archiveIsNewer(evidence)
                 || evidence.copies().isDirectoryOlder();
+    }
+
+    private static String whyOutdated(Evidence evidence) {
+        return isLost(evidence.claims())
+                ? "Redis lacks writes of an earlier owner"
+                : "the archive is newer than the rest of the data directory";
     }
 
     /** True if Redis has forgotten an owner, and perhaps events of it that the tier lacks. */

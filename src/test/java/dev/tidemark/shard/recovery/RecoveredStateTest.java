@@ -110,8 +110,8 @@ class RecoveredStateTest {
             replicated   | none     | last    | replica | agrees  | H     | 0     | false | false |
             handed over  | none     | last    | same    | agrees  | H     | 0     | true  | false |
             handed over  | none     | last    | lazy    | agrees  | ahead | ahead | false | false | doesn't sync always
-            handed over  | none     | last    | same    | ahead   | ahead | ahead | false | false | archive is newer
-            replicated   | none     | last    | same    | doubted | ahead | ahead | false | false | archive is newer
+            handed over  | none     | last    | same    | ahead   | ahead | ahead | false | false | lacks writes of an earlier owner
+            replicated   | none     | last    | same    | doubted | ahead | ahead | false | false | lacks writes of an earlier owner
             stopped      | none     | last    | lazy    | whole   | H     | 0     | true  | false |
             """)
     void evidenceDecidesWhereIdsGoOnAndWhatMayBeLost(
