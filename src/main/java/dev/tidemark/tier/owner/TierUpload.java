@@ -524,7 +524,7 @@ public final class TierUpload {
     private void forgetIdle(StreamId id) {
         StreamUpload stream = streams.get(id);
         forget(id);
-        if (stream != null && (!stream.known || stream.failed > 0) && objects.isStartUnknown(id)) {
+        if (stream != null && objects.isStartUnknown(id)) {
             sources.wakeIfPruned(id).forEach(this::add);
         }
     }
