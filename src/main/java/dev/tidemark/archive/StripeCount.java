@@ -20,6 +20,11 @@ public record StripeCount(long lastOrdinal, long uncounted, long events, long lo
         return uncounted + events + lost + voided;
     }
 
+    /** The {@link #total}, but at most the highest ordinal. Two owners of a shard may have given an ordinal twice. */
+    public long distinct() {
+        return Math.min(total(), lastOrdinal);
+    }
+
     /** The count for an archive from before there were counts: all its ordinals are taken for granted. */
     public static StripeCount uncounted(long lastOrdinal) {
         return new StripeCount(lastOrdinal, lastOrdinal, 0, 0, 0);

@@ -57,7 +57,7 @@ final class ArchivedStripes {
 
     private static OrdinalSet accounted(ArchiveAppender archive, int stripe, ArchivedOrdinals newest) {
         List<OrdinalRange> runs = OrdinalSet.of(newest.ranges()).ranges();
-        long through = archive.count().of(stripe).total();
+        long through = archive.count().of(stripe).distinct();
         for (int i = runs.size() - 1; i >= 0 && runs.get(i).last() > through; i--) {
             through -= runs.get(i).count();
         }

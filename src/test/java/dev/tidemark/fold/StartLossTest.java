@@ -4,9 +4,12 @@ import static dev.tidemark.keeper.KeeperWorld.succeeded;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import dev.tidemark.archive.ArchiveContract;
+import dev.tidemark.archive.Sample;
 import dev.tidemark.event.Event;
 import dev.tidemark.event.NewEvent;
 import dev.tidemark.event.id.Gap;
+import dev.tidemark.event.id.Generation;
 import dev.tidemark.event.id.Position;
 import dev.tidemark.event.id.StripeId;
 import dev.tidemark.event.settings.Setting;
@@ -98,5 +101,25 @@ class StartLossTest {
             append(world, 0);
             assertAnnounced(world, lost);
         }
+    }
+
+    /** Two owners of a shard may have given the same ordinal. The archive then counts more events than ordinals, for good. */
+    @Test
+    void aLossIsAnnouncedThoughAnEarlierOrdinalIsArchivedTwice() {
+        FoldWorld world = new FoldWorld(Map.of(Setting.ACCEPTANCE_WINDOW, 200L));
+        world.keeper.ask(ArchivedStripes::archived);
+        world.keeper.open();
+        Position first = append(world, 0);
+        world.keeper.pass(1_000);
+        world.sealAndRun();
+        Generation generation = world.keeper.liveStream().id().generation();
+        world.killAndRestart(
+                0,
+                () -> ArchiveContract.fold(world.keeper.archive, generation, List.of(Sample.event(first.next(), 1))));
+        world.keeper.pass(30_000);
+        Position lost = append(world, 0);
+        killAndLose(world, 0, lost);
+        append(world, 0);
+        assertAnnounced(world, lost);
     }
 }

@@ -82,7 +82,7 @@ public final class LastFold {
                 || IntStream.range(0, stream.stripes())
                         .allMatch(stripe ->
                                 last.of(new StripeId(stream.id(), stripe)).ordinal()
-                                        <= count.of(stripe).total());
+                                        <= count.of(stripe).distinct());
     }
 
     /** True if folded streams leave nothing open. A loss that no event follows isn't archived. */
