@@ -293,13 +293,22 @@ public final class IdReservation {
 
     /** Starts to move H above {@code ms}, unless H is being moved already. */
     public void raise(long ms) {
+        write(ms, true);
+    }
+
+    /** Starts to write the same H again, unless H is being moved. */
+    public void rewrite() {
+        write(0, highMs == 0);
+    }
+
+    private void write(long ms, boolean moves) {
         if (!raising.compareAndSet(false, true)) {
             return;
         }
         // H also lies above earlier frontiers: after a kill, frontiers begin at H.
         frontiersMs = Math.max(frontiersMs, Math.max(startMs, stop.highestMs(clock.wallMs())));
         long fromMs = Math.max(Math.max(ms, highMs), frontiersMs);
-        long target = fromMs + stepMs(fromMs, stepsFromMs());
+        long target = moves ? fromMs + stepMs(fromMs, stepsFromMs()) : fromMs;
         store.store(target, frontiersMs).onComplete(stored -> {
             if (stored.succeeded()) {
                 highMs = Math.max(highMs, target);

@@ -106,6 +106,11 @@ public final class DirectoryStore implements ObjectStore {
                 if (!name.startsWith(prefix) || (name.endsWith(UNFINISHED) && !Files.isDirectory(entry))) {
                     continue;
                 }
+                if (ReservationCopy.isCopy(name)) {
+                    // Its name is all of it, and its owner may delete it at any moment.
+                    found.add(new Stored(name, TierOwner.EMPTY.length()));
+                    continue;
+                }
                 BasicFileAttributes file = Files.readAttributes(entry, BasicFileAttributes.class);
                 if (file.isDirectory()) {
                     collect(entry, prefix, found);

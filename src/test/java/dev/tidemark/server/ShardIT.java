@@ -498,7 +498,7 @@ class ShardIT {
             assertEquals(
                     2,
                     new DirectoryStore(data.resolve("tier/shard-0"))
-                            .list("owner/", "", 9)
+                            .list("owner/0", "", 9)
                             .size(),
                     "the claims of the first owner");
         }

@@ -60,6 +60,7 @@ final class ReservationCopies implements Replicas.Witness {
     private final Path data;
 
     private volatile boolean hasBegun;
+    private volatile boolean isFirstCopyDue;
     private volatile long clockLeadMs;
     private volatile Future<?> lastCopy = Future.succeededFuture();
     private volatile boolean waits;
@@ -128,6 +129,12 @@ final class ReservationCopies implements Replicas.Witness {
     void begin() {
         hasBegun = true;
         liveLog.replicas().reportTo(this);
+    }
+
+    /** The same for a shard that serves already. Its appends go on as before until the first copy is stored. */
+    void beginWhileServing() {
+        isFirstCopyDue = true;
+        begin();
     }
 
     boolean hasBegun() {
@@ -219,7 +226,12 @@ final class ReservationCopies implements Replicas.Witness {
                             nowMs -> !onAllReplicas || reservation.highMs() > nowMs + IdReservation.LEAD_MS_MAX);
                 })
                 .compose(isNeeded -> copyIf(isNeeded, written, reservation.highMs()))
-                .onSuccess(isCopied -> isRecorded = isCopied && !isReplicated)
+                .onSuccess(isCopied -> {
+                    isRecorded = isCopied && !isReplicated;
+                    if (isCopied) {
+                        isFirstCopyDue = false;
+                    }
+                })
                 .mapEmpty();
     }
 
@@ -255,6 +267,9 @@ final class ReservationCopies implements Replicas.Witness {
             copied = lastCopy.timeout(PATIENCE_MS, TimeUnit.MILLISECONDS);
         }
         return copied.transform(ended -> {
+            if (ended.failed() && isFirstCopyDue) {
+                return Future.succeededFuture(false);
+            }
             waits = ended.failed();
             return ended.succeeded()
                     ? Future.succeededFuture(noteCopy(movesBefore))
@@ -309,13 +324,13 @@ final class ReservationCopies implements Replicas.Witness {
         Serving shard = serving;
         Replicas replicas = liveLog.replicas();
         if (shard != null && (isNewRun() || (replicas.lag() ? !isRecorded : isUnreplicated && replicas.haveAll()))) {
-            shard.ids.raise(0);
+            shard.ids.rewrite();
         }
     }
 
     /** A start acknowledges nothing, and writes to Redis before its first reservation. */
     @Override
     public boolean allowsAppends() {
-        return isRecorded || serving == null;
+        return isRecorded || isFirstCopyDue || serving == null;
     }
 }

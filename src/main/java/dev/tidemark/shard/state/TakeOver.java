@@ -166,7 +166,7 @@ public final class TakeOver {
         ReservationCopies copies = claiming.copies;
         Supplier<Future<Void>> beginCopies = () -> copies.hasBegun() || tenure.isUnsafe()
                 ? Future.succeededFuture()
-                : formats.begin(StoredFormat.TERMS).onSuccess(begun -> copies.begin());
+                : formats.begin(StoredFormat.TERMS).onSuccess(begun -> copies.beginWhileServing());
         Interim interim = claiming.interim;
         if (interim != null) {
             Found nothing = new Found(
