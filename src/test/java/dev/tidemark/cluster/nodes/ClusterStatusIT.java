@@ -4,6 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import dev.tidemark.event.StoredFormat;
 import dev.tidemark.event.id.StreamName;
 import dev.tidemark.remote.Shards;
 import dev.tidemark.support.Command;
@@ -101,7 +102,7 @@ class ClusterStatusIT {
                 status.getJsonArray("shards").getJsonObject(Shards.home(new StreamName("jobs"), LocalCluster.SHARDS));
         assertEquals(cluster.owner("jobs").name(), home.getString("owner"));
         assertShows(
-                "^cluster harness: settled, format \\d\n\n",
+                "^cluster harness: settled, format " + StoredFormat.TERMS + "\n\n",
                 "node-2 +serving +\\d\\S+ +2 +yes: other nodes",
                 "\n5 +node-\\d +\\d+\\.\\ds +\\d");
     }
