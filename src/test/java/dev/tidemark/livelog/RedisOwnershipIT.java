@@ -52,6 +52,22 @@ final class RedisOwnershipIT {
     }
 
     @Test
+    void aShardDoesNotUseAReplica() {
+        try (RedisProcess primary = RedisProcess.start();
+                RealLiveLog shard =
+                        new RealLiveLog(RealLiveLog.patient(primary.address()), new PrefixOwner("shard", "/data", 1))) {
+            await(shard.log().open(true));
+            primary.ask("REPLICAOF", "127.0.0.1", "1");
+            primary.ask("CLIENT", "KILL", "TYPE", "normal");
+            Waiting.await().untilAsserted(() -> {
+                Throwable refusal = assertThrows(
+                        RuntimeException.class, () -> await(shard.log().reserved()));
+                assertTrue(refusal.getMessage().contains("is a replica"), refusal::toString);
+            });
+        }
+    }
+
+    @Test
     @Tag("R31")
     void aSecondDataDirectoryIsRefusedNamingBothUntilItTakesThePrefix() {
         try (RedisProcess redis = RedisProcess.start()) {

@@ -184,7 +184,7 @@ record Plan(
                 "data",
                 data.toString(),
                 "redis.url",
-                "redis://127.0.0.1:1",
+                all.getOrDefault("redis.url", "redis://127.0.0.1:1"),
                 "redis.replicas",
                 all.getOrDefault("redis.replicas", "0"),
                 "keepers",

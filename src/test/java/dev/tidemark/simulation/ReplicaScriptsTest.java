@@ -14,6 +14,7 @@ import dev.tidemark.event.id.StreamName;
 import dev.tidemark.ingest.ProducerHeaders;
 import dev.tidemark.keeper.KeeperStream;
 import dev.tidemark.livelog.FakeLiveLog;
+import dev.tidemark.livelog.LiveLogException;
 import dev.tidemark.read.TailAnswer;
 import dev.tidemark.read.View;
 import dev.tidemark.simulation.machine.World;
@@ -96,17 +97,24 @@ class ReplicaScriptsTest {
     }
 
     @ParameterizedTest
-    @CsvSource({"1, 1", "1, 2", "0, 1"})
-    void withTwoPrimariesEachEventIsReadOrLiesInAGap(int wanted, int connected) throws Exception {
+    @CsvSource({"1, 1, false", "1, 2, false", "0, 1, false", "1, 2, true", "0, 1, true"})
+    void withTwoPrimariesEachEventIsReadOrLiesInAGap(int wanted, int connected, boolean leftBeforeADrain)
+            throws Exception {
         play(CLUSTER, FOLDERS + " redis.replicas=" + wanted, s -> {
             s.world.redis.replicas = connected;
             begin(s);
+            Runnable replica = s.world.saveRedis();
+            if (leftBeforeADrain) {
+                s.world.redis.replicas--;
+                s.site.handOver(() -> {});
+                s.run(10_000);
+            }
             Owner old = s.site.owner;
             Owner next = s.site.add();
             FakeLiveLog cutOff = s.world.redis.fork();
             cutOff.replicas = connected - 1;
             old.machine.usePrimary(List.of(cutOff));
-            promote(s, s.world.saveRedis());
+            promote(s, leftBeforeADrain ? replica : s.world.saveRedis());
             s.world.refusedWrites = "put s/.*seg";
             List<Position> onOld = new ArrayList<>();
             for (long endMs = s.world.time.elapsedMs() + 15_000; s.world.time.elapsedMs() < endMs; ) {
@@ -139,6 +147,26 @@ class ReplicaScriptsTest {
             s.emptyRedis();
             s.world.time.stepClock(-aheadMs);
             s.world.redisReports.clockLagMs = 0;
+            s.world.refusedWrites = "";
+            s.start();
+            assertAnnounced(s, List.of(lost));
+        });
+    }
+
+    @ParameterizedTest
+    @ValueSource(longs = {300, 2_500, 8_000})
+    void aStaleReplicaShowsItsLossIfTheOwnerDiesBeforeItsStreamsHaveReconnected(long livesMs) throws Exception {
+        play(CLUSTER, ONE_REPLICA, s -> {
+            begin(s);
+            Runnable stale = s.world.saveRedis();
+            leaveReplicas(s, 0);
+            Position lost = s.append("s", "lost");
+            s.world.redis.refuse(LiveLogException.Kind.NOT_NOW, FakeLiveLog.Command.CONNECT);
+            promote(s, stale);
+            s.world.refusedWrites = "put s/.*seg";
+            s.world.time.run(livesMs);
+            s.kill();
+            s.world.redis.accept();
             s.world.refusedWrites = "";
             s.start();
             assertAnnounced(s, List.of(lost));
@@ -343,6 +371,26 @@ class ReplicaScriptsTest {
             s.world.time.run(1_000);
             s.append("s", "three");
             assertEquals(stopsInOrder, s.read("s").gaps().isEmpty());
+        });
+    }
+
+    @ParameterizedTest
+    @CsvSource({"cluster.unsafe_takeover, true", "redis.url, redis+cluster://127.0.0.1:1"})
+    void aRunThatWasLeftIsUsedAgainByAnUnsafeNodeAndInARedisCluster(String setting, String value) throws Exception {
+        play(CLUSTER, ONE_REPLICA, s -> {
+            begin(s);
+            FakeLiveLog left = s.world.redis.fork();
+            left.replicas = 1;
+            promote(s, s.world.saveRedis());
+            s.run(3_000);
+            s.kill();
+            s.settings.put(setting, value);
+            Owner back = s.site.newProcess();
+            back.machine.usePrimary(List.of(left));
+            var unused = back.start();
+            s.world.time.run(20_000);
+            s.append("s", "two");
+            assertEquals(List.of("one", "two"), s.read("s").events());
         });
     }
 }

@@ -594,7 +594,13 @@ public final class PrefixOwner {
 
         @Override
         public Future<String> run() {
-            return link.ask(Request.cmd(Command.INFO)).map(RedisEnds::historyIn);
+            // A replica has our claim too. A move there would leave the real primary for good.
+            return link.ask(Request.cmd(Command.INFO))
+                    .compose(info -> String.valueOf(info).contains("\nrole:slave")
+                            ? Future.failedFuture(new LiveLogException(
+                                    Kind.NOT_SENT,
+                                    "Redis at " + link.address() + " is a replica; redis.url must lead to the primary"))
+                            : Future.succeededFuture(RedisEnds.historyIn(info)));
         }
 
         @Override

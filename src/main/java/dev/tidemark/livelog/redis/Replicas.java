@@ -33,7 +33,7 @@ public final class Replicas {
 
     /** Tells a shard's next owner, on whichever primary, that replicas may lack events. */
     public interface Witness {
-        /** Called after each count. */
+        /** Called after each count of all replicas, and after each other one that finds too few. */
         void counted();
 
         /** True if events may be acknowledged without replicas. */
@@ -74,6 +74,7 @@ public final class Replicas {
     private volatile int seen;
 
     private long allSeenNs;
+    private long allAskedNs;
 
     /** @param needsVote true if Sentinels must agree before events are acknowledged without replicas */
     public Replicas(RedisSettings.Safety safety, boolean needsVote, Clock clock) {
@@ -115,9 +116,15 @@ public final class Replicas {
         return lag;
     }
 
-    /** Forgets the replicas of the last primary. */
-    public synchronized void changePrimary() {
-        seen = 0;
+    /** The most replicas that this run of Redis is known to have had at once. */
+    public int seen() {
+        return seen;
+    }
+
+    /** Replaces that number: by 0 for a new run, or by the number that an earlier owner has seen. */
+    public synchronized void expect(int replicas) {
+        seen = replicas;
+        allSeenNs = clock.monotonicNs();
     }
 
     /** Counts the replicas that have the writes of a connection. True if all have them; without a witness, if enough have. */
@@ -127,13 +134,25 @@ public final class Replicas {
         }
         return redis.connected().compose(connected -> {
             int expected = expected(connected);
-            int present = connected < 0 ? expected : connected;
+            int present = toWaitFor(connected < 0 ? expected : connected);
             return (present == 0 ? Future.succeededFuture(0) : redis.waitFor(present)).map(count -> {
                 lag = count < expected;
-                counted(count);
+                if (counted(count)) {
+                    report();
+                }
                 return count >= expected;
             });
         });
+    }
+
+    /** A wait holds up its connection, so a stalled replica that appends don't need is waited for only now and then. */
+    private synchronized int toWaitFor(int connected) {
+        long nowNs = clock.monotonicNs();
+        if (lag && nowNs - allAskedNs < TimeUnit.MILLISECONDS.toNanos(MISSING_MS)) {
+            return Math.min(connected, wanted);
+        }
+        allAskedNs = nowNs;
+        return connected;
     }
 
     private synchronized int expected(int connected) {
@@ -182,11 +201,17 @@ public final class Replicas {
         counted = replicas;
         countedNs = clock.monotonicNs();
         lag = replicas < Math.max(wanted, seen) && (lag || !enough);
+        if (!enough) {
+            report();
+        }
+        return enough;
+    }
+
+    private void report() {
         Witness told = witness;
         if (told != null) {
             told.counted();
         }
-        return enough;
     }
 
     /** Time for which replicas that are found lacking now have lacked already. */

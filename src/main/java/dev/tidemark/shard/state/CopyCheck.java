@@ -32,7 +32,7 @@ final class CopyCheck {
 
     private volatile boolean isOnLeftRun;
 
-    /** @param isUnsafe {@code cluster.unsafe_takeover}: the copies of others count, but we store none and never wait */
+    /** @param isUnsafe {@code cluster.unsafe_takeover}: the copies of others count, but we store none, never wait, and refuse no run */
     CopyCheck(Machine machine, LiveLog liveLog, ReservationCopies copies, boolean isUnsafe) {
         this.machine = machine;
         this.liveLog = liveLog;
@@ -48,7 +48,7 @@ final class CopyCheck {
             if (read.succeeded()) {
                 found = LastReservation.of(reserved.result(), run.result(), redisMs.result());
                 copies.follow(found);
-                beginCopiesIf(found.isCopied());
+                beginCopiesIf(found.additions().isCopied());
             }
         });
     }
@@ -82,7 +82,7 @@ final class CopyCheck {
     }
 
     private void refuseLeftRun(ReservationCopy newest) {
-        if (!isAfterStop && newest.hasLeft(copies.run())) {
+        if (!isAfterStop && !isUnsafe && copies.isRefusedBy(newest)) {
             isOnLeftRun = true;
             throw ReservationCopies.leftRun();
         }
@@ -92,9 +92,9 @@ final class CopyCheck {
         return isOnLeftRun;
     }
 
-    /** True if the tier has a reservation that Redis lacks. */
+    /** True if the tier has a reservation that Redis lacks, or if the last owner has ended before it could tell. */
     boolean seesLoss() {
-        return found.isOlderThan(copy);
+        return found.isOlderThan(copy) || found.additions().isUnchecked();
     }
 
     /** See {@link Succession.Ports#compareCopy}. */

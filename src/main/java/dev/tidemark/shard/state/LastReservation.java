@@ -9,44 +9,64 @@ import io.vertx.core.json.JsonObject;
 /**
  * The reservation that a shard's new owner finds in Redis, and its comparison with the copy in the tier. Pure.
  *
- * @param number see {@link ReservationCopy#number}; 0 if Redis has no reservation, or that of an older version
- * @param isCopied true if its owner has stored copies, so the cluster has their format
  * @param run see {@link dev.tidemark.livelog.StoredEnds#history}
  * @param redisMs the time of Redis's clock
  */
-record LastReservation(long number, boolean isCopied, String run, long redisMs) {
-    private static final String NUMBER = "number";
-    private static final String COPIED = "copied";
-
+record LastReservation(Additions additions, String run, long redisMs) {
     /** Most that we believe Redis's clock to be ahead of ours. The ids of a shard go on at the end of its gap. */
     private static final long REDIS_LEAD_MS_MAX = 60_000;
 
-    /** @param text from {@link #numbered}. The start reports one that can't be read. */
-    static LastReservation of(String text, String run, long redisMs) {
-        JsonObject json = parse(text);
-        return new LastReservation(
-                json.getValue(NUMBER) instanceof Number found ? found.longValue() : 0,
-                Boolean.TRUE.equals(json.getValue(COPIED)),
-                run,
-                redisMs);
-    }
+    /**
+     * The fields that a shard adds to the text of a {@link ReservationFile}. Older versions pass over them, and write none.
+     *
+     * @param number see {@link ReservationCopy#number}
+     * @param isCopied true if the owner has stored copies, so the cluster has their format
+     * @param isUnchecked true if Redis may have lost events before this write, and not all stripes have checked that
+     * @param replicas the most replicas that the owner has seen on {@code run}
+     */
+    record Additions(long number, boolean isCopied, boolean isUnchecked, int replicas, String run) {
+        /** The start reports a text that can't be read. */
+        static Additions in(String text) {
+            JsonObject json = parse(text);
+            return new Additions(
+                    json.getValue("number") instanceof Number number ? number.longValue() : 0,
+                    Boolean.TRUE.equals(json.getValue("copied")),
+                    Boolean.TRUE.equals(json.getValue("unchecked")),
+                    json.getValue("replicas") instanceof Number replicas ? replicas.intValue() : 0,
+                    json.getValue("run") instanceof String run ? run : "");
+        }
 
-    private static JsonObject parse(String text) {
-        try {
-            return text.isEmpty() ? new JsonObject() : new JsonObject(text);
-        } catch (DecodeException damaged) {
-            return new JsonObject();
+        String addTo(String text) {
+            JsonObject json = parse(text)
+                    .put("number", number)
+                    .put("copied", isCopied)
+                    .put("unchecked", isUnchecked)
+                    .put("replicas", replicas)
+                    .put("run", run);
+            return json.encode() + "\n";
+        }
+
+        private static JsonObject parse(String text) {
+            try {
+                return text.isEmpty() ? new JsonObject() : new JsonObject(text);
+            } catch (DecodeException damaged) {
+                return new JsonObject();
+            }
         }
     }
 
-    /** Adds two fields to the text of a {@link ReservationFile}. Older versions pass over them. */
-    static String numbered(String text, long number, boolean isCopied) {
-        return parse(text).put(NUMBER, number).put(COPIED, isCopied).encode() + "\n";
+    static LastReservation of(String text, String run, long redisMs) {
+        return new LastReservation(Additions.in(text), run, redisMs);
+    }
+
+    /** The replicas that this run has had. One that is disconnected now may be promoted all the same. */
+    int replicas() {
+        return additions.run.equals(run) ? additions.replicas : 0;
     }
 
     /** True if Redis has gone back, or is a replica that lagged. Redis gets each number before the tier does. */
     boolean isOlderThan(ReservationCopy copy) {
-        return number < copy.number();
+        return additions.number < copy.number();
     }
 
     /** True if an earlier owner may still serve on another primary. A copy that only announces a run may be that of a start which has failed. */

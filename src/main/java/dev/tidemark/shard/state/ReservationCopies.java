@@ -43,7 +43,7 @@ final class ReservationCopies implements Replicas.Witness {
     /** Pause after a copy that has failed. */
     private static final long RETRY_MS = 500;
 
-    /** Time in which the stripes reconnect to a new run. Only their fences show a loss there, once Redis has our next number. */
+    /** Time in which the stripes reconnect to a new run. Our next number would hide a loss there until their fences show it. */
     private static final long FENCES_MS = 500;
 
     /** Most that H's steps shrink for a clock that is ahead. A node gives up its shards a second later. */
@@ -58,6 +58,9 @@ final class ReservationCopies implements Replicas.Witness {
     private final Callable<ObjectStore> store;
     private final Supplier<@Nullable Term> term;
     private final Path data;
+
+    /** A slot may move back to a primary that it has left, and a primary that is replaced stops by itself. */
+    private final boolean isRedisCluster;
 
     private volatile boolean hasBegun;
     private volatile boolean isFirstCopyDue;
@@ -82,6 +85,10 @@ final class ReservationCopies implements Replicas.Witness {
     private long movedNs;
     private boolean mayReturn;
     private boolean hasEnded;
+    private int replicasWritten;
+
+    /** True if a new run may lack events that no replica had, until a reservation finds all stripes reconnected. */
+    private boolean isUnchecked;
 
     /** True unless the tier has a reservation that was written to this run. */
     private boolean isNewRun = true;
@@ -90,7 +97,13 @@ final class ReservationCopies implements Replicas.Witness {
 
     /** @param term gives null until the owner may serve */
     ReservationCopies(
-            Machine machine, LiveLog liveLog, Callable<ObjectStore> store, Supplier<@Nullable Term> term, Path data) {
+            Machine machine,
+            LiveLog liveLog,
+            Callable<ObjectStore> store,
+            Supplier<@Nullable Term> term,
+            Path data,
+            boolean isRedisCluster) {
+        this.isRedisCluster = isRedisCluster;
         vertx = machine.vertx();
         clock = machine.clock();
         this.liveLog = liveLog;
@@ -103,10 +116,12 @@ final class ReservationCopies implements Replicas.Witness {
 
     /** Goes on from the reservation in Redis. */
     synchronized void follow(LastReservation found) {
-        number = found.number();
+        liveLog.replicas().expect(found.replicas());
+        replicasWritten = found.replicas();
+        number = found.additions().number();
         confirmedNumber = number;
         run = found.run();
-        isNewRun = !found.isCopied();
+        isNewRun = !found.additions().isCopied();
         noteTime(found.redisMs());
     }
 
@@ -152,18 +167,19 @@ final class ReservationCopies implements Replicas.Witness {
     Future<Void> moveTo(String next) {
         synchronized (this) {
             if (!next.equals(run)) {
-                liveLog.replicas().changePrimary();
+                liveLog.replicas().expect(0);
             }
             run = next;
+            isUnchecked |= isUnreplicated;
             isNewRun = true;
         }
         Future<Void> moved = hasBegun ? announce(Objects.requireNonNull(term.get())) : Future.succeededFuture();
         return moved.onSuccess(stored -> noteMove());
     }
 
-    /** The run of Redis that the owner uses, or is about to use. */
-    synchronized String run() {
-        return run;
+    /** True if the shard has left the run that the owner uses. */
+    synchronized boolean isRefusedBy(ReservationCopy newest) {
+        return !isRedisCluster && newest.hasLeft(run);
     }
 
     private synchronized void noteMove() {
@@ -194,7 +210,9 @@ final class ReservationCopies implements Replicas.Witness {
     synchronized String numbered(String text) {
         Term ours = term.get();
         number = Math.max(number, ours == null ? 0 : ours.number() * NUMBERS_PER_CLAIM) + 1;
-        return LastReservation.numbered(text, number, hasBegun);
+        isUnchecked &= isCutOff();
+        replicasWritten = liveLog.replicas().seen();
+        return new LastReservation.Additions(number, hasBegun, isUnchecked, replicasWritten, run).addTo(text);
     }
 
     /**
@@ -236,11 +254,12 @@ final class ReservationCopies implements Replicas.Witness {
     }
 
     private boolean awaitsFences() {
+        return isNewRun && clock.monotonicNs() - movedNs < TimeUnit.MILLISECONDS.toNanos(FENCES_MS) && isCutOff();
+    }
+
+    private boolean isCutOff() {
         Serving shard = serving;
-        return shard != null
-                && isNewRun
-                && clock.monotonicNs() - movedNs < TimeUnit.MILLISECONDS.toNanos(FENCES_MS)
-                && shard.isCutOff.getAsBoolean();
+        return shard != null && shard.isCutOff.getAsBoolean();
     }
 
     private void noteTime(long redisMs) {
@@ -288,7 +307,7 @@ final class ReservationCopies implements Replicas.Witness {
     /** Called with the lock, so that copies are ordered as their runs are. */
     private Future<Void> copy(Term ours, long ofNumber, long ofMoves, long highMs) {
         String present = run;
-        boolean isAnyRunFit = mayReturn;
+        boolean isAnyRunFit = mayReturn || isRedisCluster;
         Path scratch = data.resolve("reserved-" + ++requests + ".part");
         Callable<Term> requested = () -> {
             ours.store(
@@ -322,10 +341,19 @@ final class ReservationCopies implements Replicas.Witness {
     @Override
     public void counted() {
         Serving shard = serving;
-        Replicas replicas = liveLog.replicas();
-        if (shard != null && (isNewRun() || (replicas.lag() ? !isRecorded : isUnreplicated && replicas.haveAll()))) {
+        if (shard != null && isOutdated()) {
             shard.ids.rewrite();
         }
+    }
+
+    private synchronized boolean isOutdated() {
+        Replicas replicas = liveLog.replicas();
+        if (replicas.lag() && !isRecorded) {
+            return true;
+        }
+        boolean differs =
+                isNewRun || isUnchecked || replicas.seen() != replicasWritten || (isUnreplicated && replicas.haveAll());
+        return differs && !isCutOff();
     }
 
     /** A start acknowledges nothing, and writes to Redis before its first reservation. */

@@ -328,7 +328,13 @@ public final class TakeOver {
             this.data = data;
             this.liveLog = liveLog;
             voucher = new Voucher(liveLog.ends(), epoch);
-            copies = new ReservationCopies(machine, liveLog, () -> machine.store(url()), () -> term, data.path());
+            copies = new ReservationCopies(
+                    machine,
+                    liveLog,
+                    () -> machine.store(url()),
+                    () -> term,
+                    data.path(),
+                    Objects.requireNonNull(options.redis().address()).isCluster());
             check = new CopyCheck(machine, liveLog, copies, tenure.isUnsafe());
         }
 
@@ -397,6 +403,9 @@ public final class TakeOver {
 
         @Override
         public Future<?> continueTerm() {
+            if (check.seesLoss()) {
+                return Future.failedFuture("Redis may have lost events");
+            }
             if (vouched.result().isPresent() && tenure.isUnsafe()) {
                 return Future.succeededFuture();
             }
@@ -427,7 +436,7 @@ public final class TakeOver {
         @Override
         public Future<?> inheritVoucher() {
             wait.end();
-            if (tierClaim.succeeded() && (tierClaim.result() > epochInRedis() || check.seesLoss())) {
+            if (check.seesLoss() || (tierClaim.succeeded() && tierClaim.result() > epochInRedis())) {
                 vouched = Future.succeededFuture(Optional.empty());
             }
             return vouched.result()
