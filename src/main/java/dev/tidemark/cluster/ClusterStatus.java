@@ -214,7 +214,9 @@ final class ClusterStatus {
     /** The reason why a node should keep running. A drained one too stays while it couldn't start again, or is all that is left. */
     private String whyNoStop(NodeStatus node) {
         if (node.isGone()) {
-            return "";
+            boolean saysItServes =
+                    node.report() != null && !node.line().serving().isEmpty();
+            return saysItServes ? "it reports shards of its own, perhaps on another primary of Redis; ask it" : "";
         }
         return first(
                 whyStuck(node),

@@ -20,6 +20,7 @@ import dev.tidemark.read.View;
 import dev.tidemark.simulation.machine.World;
 import dev.tidemark.support.Seed;
 import io.vertx.core.Future;
+import io.vertx.core.json.JsonObject;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
@@ -111,6 +112,7 @@ class ReplicaScriptsTest {
             }
             Owner old = s.site.owner;
             Owner next = s.site.add();
+            s.run(1_000);
             FakeLiveLog cutOff = s.world.redis.fork();
             cutOff.replicas = connected - 1;
             old.machine.usePrimary(List.of(cutOff));
@@ -126,6 +128,17 @@ class ReplicaScriptsTest {
             }
             assertFalse(onOld.isEmpty());
             assertNull(old.serving(0));
+            s.site.via = old;
+            JsonObject status = new Operator(s.world, s.site, s.model).status();
+            s.site.via = null;
+            assertEquals(
+                    List.of(false),
+                    status.getJsonArray("nodes").stream()
+                            .map(JsonObject.class::cast)
+                            .filter(node -> node.getString("name").equals(next.toString()))
+                            .map(node -> node.getBoolean("may_stop"))
+                            .toList(),
+                    status::encode);
             s.site.kill(old, false);
             s.world.refusedWrites = "";
             s.run(1_000);
@@ -165,6 +178,9 @@ class ReplicaScriptsTest {
             promote(s, stale);
             s.world.refusedWrites = "put s/.*seg";
             s.world.time.run(livesMs);
+            // As an append to a stream that has reconnected does.
+            s.figures().ids().raise(s.world.time.wallMs());
+            s.world.time.run(200);
             s.kill();
             s.world.redis.accept();
             s.world.refusedWrites = "";

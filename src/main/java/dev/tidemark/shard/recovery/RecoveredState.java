@@ -43,9 +43,9 @@ public record RecoveredState(
         boolean redisMayHaveLost = left.doubts(evidence.redis().runId())
                 || (outdated && restored)
                 || evidence.redis().forgotYoung();
-        String reason = outdated ? whyOutdated(evidence) : doubt(left, evidence);
+        String reason = outdated ? "the archive is newer than the rest of the data directory" : doubt(left, evidence);
         String doubt = olderCopy(left, evidence)
-                .orElse(redisMayHaveLost && !reason.isEmpty() ? reason + ", and Redis was restarted" : "");
+                .orElse(redisMayHaveLost && !reason.isEmpty() ? inWords(reason, evidence.claims()) : "");
         long knownMs = Math.max(left.highMs(), evidence.copies().laterHighMs());
         // A Redis that has lost events may have lost their reservation too.
         long startMs = outdated || (restored && !doubt.isEmpty())
@@ -76,10 +76,8 @@ public record RecoveredState(
                 || evidence.copies().isDirectoryOlder();
     }
 
-    private static String whyOutdated(Evidence evidence) {
-        return isLost(evidence.claims())
-                ? "Redis lacks writes of an earlier owner"
-                : "the archive is newer than the rest of the data directory";
+    private static String inWords(String reason, Evidence.Claims claims) {
+        return isLost(claims) ? "Redis lacks writes of an earlier owner" : reason + ", and Redis was restarted";
     }
 
     /** True if Redis has forgotten an owner, and perhaps events of it that the tier lacks. */

@@ -23,6 +23,8 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * Writes a shard's reservations of ids, so that the next owner knows a bound of our ids on whichever Redis it starts. Redis gets each
@@ -37,6 +39,8 @@ import org.jspecify.annotations.Nullable;
  * Copies begin with {@link StoredFormat#TERMS}. Any thread; one reservation at a time.
  */
 final class ReservationCopies implements Replicas.Witness {
+    private static final Logger LOG = LoggerFactory.getLogger(ReservationCopies.class);
+
     /** Longest wait of a reservation for its copy. The requests go on. */
     private static final long PATIENCE_MS = 2_000;
 
@@ -288,6 +292,11 @@ final class ReservationCopies implements Replicas.Witness {
         return copied.transform(ended -> {
             if (ended.failed() && isFirstCopyDue) {
                 return Future.succeededFuture(false);
+            }
+            if (ended.failed() && !waits) {
+                LOG.warn(
+                        "a shard waits for object storage, which must record its ids because a replica lags, Redis has changed, or a clock is ahead: {}",
+                        ended.cause().getMessage());
             }
             waits = ended.failed();
             return ended.succeeded()
