@@ -123,6 +123,8 @@ class ReplicaScriptsTest {
                 if (append(s, old).succeeded()) {
                     onOld.add(((KeeperStream) old.shards.get(0).streams().find(new StreamName("s"))).newest());
                 }
+                // The take-over begins only once the old side goes on alone.
+                next.machine.cutsFromTable = onOld.isEmpty() ? 1 : 0;
                 assertFalse(next.serving(0) != null && hasCompleteTail(s, old));
                 s.world.time.run(100);
             }
