@@ -21,6 +21,7 @@ import dev.tidemark.livelog.FakeLiveLog;
 import dev.tidemark.read.Verification;
 import dev.tidemark.read.View;
 import dev.tidemark.simulation.machine.World;
+import dev.tidemark.support.build.Slow;
 import io.vertx.core.Future;
 import java.util.ArrayList;
 import java.util.List;
@@ -34,6 +35,7 @@ import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Inputs above the sizes of a shard's pages, batches and waves. */
+@Slow
 class InnerLimitsTest {
     private static List<String> names(int count) {
         return IntStream.range(0, count).mapToObj(i -> "s" + i).toList();

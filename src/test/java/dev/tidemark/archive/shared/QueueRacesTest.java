@@ -13,6 +13,7 @@ import dev.tidemark.archive.shared.QueueScene.Device;
 import dev.tidemark.event.Event;
 import dev.tidemark.event.id.Position;
 import dev.tidemark.support.Waiting;
+import dev.tidemark.support.build.Slow;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.EnumSet;
@@ -35,6 +36,7 @@ import org.junit.jupiter.params.provider.EnumSource;
  * after it, and after a restart.
  */
 @Timeout(value = Waiting.TEST_DEADLINE_S, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
+@Slow
 class QueueRacesTest {
     private static final int YOUNG_BYTES = 600;
     private static final int SMALL = 300;
