@@ -190,7 +190,13 @@ final class Site {
     }
 
     <T> Future<T> send(int shard, String what, Function<Backend, Future<T>> request) {
-        return expect(what, misledTo == null ? forward(shard, request, HOLD_MS) : deliver(misledTo, request));
+        Future<T> sent = misledTo == null ? forward(shard, request, HOLD_MS) : deliver(misledTo, request);
+        Future<T> response = expect(what, sent);
+        if (misledTo == null && !processes.contains(ownerOf(shard))) {
+            // The last owner is dead, and no later kill may come to excuse this request.
+            open.remove(sent);
+        }
+        return response;
     }
 
     private <T> Future<T> forward(int shard, Function<Backend, Future<T>> request, long holdMs) {
