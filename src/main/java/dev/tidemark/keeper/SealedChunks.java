@@ -22,7 +22,7 @@ public interface SealedChunks {
     Future<Void> lost(LiveStream stream, Loss loss);
 
     /**
-     * Reports that files of the archive went away, and that no stripe has an event left in a range.
+     * Reports that files of the archive were lost, and that no stripe has an event left in a range.
      *
      * @param lastOrdinal the stripe's highest ordinal in the archive
      */

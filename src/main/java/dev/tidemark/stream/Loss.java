@@ -25,7 +25,7 @@ public record Loss(
         HOLE,
         /** An unknown number of acknowledged events at the stripe's end. The last ordinal was left free, and stands for them. */
         END,
-        /** Entries of an adopted key that went away before they were read. The ordinals count them. */
+        /** Entries of an adopted key that were removed before they were read. The ordinals count them. */
         UNREAD,
         /** The same, if nobody knows between which events they were. Readers may have passed some, so it is reported whole, at its end. */
         UNREAD_AMONG_EVENTS,

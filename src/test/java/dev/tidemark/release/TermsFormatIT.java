@@ -21,7 +21,7 @@ import org.junit.jupiter.api.Test;
 
 /**
  * Format 11 opens whole. The sample has the tier of a killed node that has missed its replica, its Redis, and a copy of that Redis from before
- * the last event. Only the copies of the reservation in the tier tell the two apart.
+ * the last event. Only the copies of the reservation in the tier distinguish the two.
  */
 @Nightly
 class TermsFormatIT extends FormatSample {

@@ -291,7 +291,7 @@ public final class StripeOpening {
         return events.stream().allMatch(event -> event.id().equals(event.entry()));
     }
 
-    /** The ordinals that the archive and this opening have given away. */
+    /** The ordinals that the archive and this opening have assigned. */
     GivenOrdinals given() {
         // An append of the predecessor may have arrived between the evidence and the fence.
         Position found = Position.max(

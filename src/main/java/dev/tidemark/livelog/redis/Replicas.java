@@ -31,7 +31,7 @@ public final class Replicas {
 
     static final String CUT_OFF = "no majority of the Sentinels in redis.url names this primary, which may be cut off";
 
-    /** Tells a shard's next owner, on whichever primary, that replicas may lack events. */
+    /** Reports to a shard's next owner, on whichever primary, that replicas may lack events. */
     public interface Witness {
         /** Called after each count of all replicas, and after each other one that finds too few. */
         void counted();
@@ -208,9 +208,9 @@ public final class Replicas {
     }
 
     private void report() {
-        Witness told = witness;
-        if (told != null) {
-            told.counted();
+        Witness present = witness;
+        if (present != null) {
+            present.counted();
         }
     }
 

@@ -30,7 +30,7 @@ final class RunCheck {
     /** The last run of Redis on which we were the newest owner; empty if Redis doesn't report its run. */
     private volatile String known = "";
 
-    /** True if a connection has found another run since. The tier may have been told of that one. */
+    /** True if a connection has found another run since. The tier may have recorded that one. */
     private volatile boolean hasLeft;
 
     private volatile boolean waits;
@@ -45,7 +45,7 @@ final class RunCheck {
         return !run.isEmpty() && run.equals(known) && !hasLeft;
     }
 
-    /** Notes the run of a new connection. True if it is the first one that leads away from the known run. */
+    /** Notes the run of a new connection. True if it is the first one with another run than the known one. */
     synchronized boolean leaves(String run) {
         boolean isFirst = !hasLeft && !run.isEmpty() && !run.equals(known);
         hasLeft |= isFirst;

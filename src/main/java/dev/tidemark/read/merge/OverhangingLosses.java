@@ -23,6 +23,8 @@ public final class OverhangingLosses implements PagedRead {
     /** The indexes of the streams that were read last. Any thread. */
     public static final class Indexes {
         private static final int STREAMS_MAX = 64;
+
+        /** For all streams together, which keeps the indexes of a shard below 2 MiB. */
         private static final int PAGES_MAX = 10_000;
 
         /** @param version changes when lost files are folded again, which may put new records among old events */
@@ -39,7 +41,11 @@ public final class OverhangingLosses implements PagedRead {
             if (index.pages().size() <= PAGES_MAX) {
                 byStream.put(key, index);
             }
-            if (byStream.size() > STREAMS_MAX) {
+            while (byStream.size() > STREAMS_MAX
+                    || byStream.values().stream()
+                                    .mapToInt(kept -> kept.pages().size())
+                                    .sum()
+                            > PAGES_MAX) {
                 byStream.remove(byStream.keySet().iterator().next());
             }
         }

@@ -100,7 +100,7 @@ public record Evidence(
      * @param epochInTier the same for the tier
      * @param doubted true if other nodes or the tier know that Redis may have lost events of this shard
      * @param tierIsWhole true if the last owner has left all its events in the tier, and a stop mark proves that
-     * @param idsBelowMs no earlier owner gives an id at or above this time, as the tier and Redis's clock tell; 0 if unknown
+     * @param idsBelowMs no earlier owner gives an id at or above this time, as the tier and Redis's clock show; 0 if unknown
      */
     public record Claims(long epochInRedis, long epochInTier, boolean doubted, boolean tierIsWhole, long idsBelowMs) {
         public Claims(long epochInRedis, long epochInTier, boolean doubted, boolean tierIsWhole) {

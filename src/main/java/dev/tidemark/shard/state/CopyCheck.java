@@ -92,7 +92,7 @@ final class CopyCheck {
         return isOnLeftRun;
     }
 
-    /** True if the tier has a reservation that Redis lacks, or if the last owner has ended before it could tell. */
+    /** True if the tier has a reservation that Redis lacks, or if the last owner has ended before it had checked for a loss. */
     boolean seesLoss() {
         return found.isOlderThan(copy) || found.additions().isUnchecked();
     }
