@@ -1,6 +1,7 @@
 package dev.tidemark.archive;
 
 import com.google.errorprone.annotations.CanIgnoreReturnValue;
+import dev.tidemark.archive.check.HeadBudget;
 import dev.tidemark.archive.check.QuickCheck;
 import dev.tidemark.archive.data.Disk;
 import dev.tidemark.archive.data.KnownDirectory;
@@ -52,7 +53,9 @@ public final class Archive implements AutoCloseable {
     private final ArchiveTroubles troubles = new ArchiveTroubles();
     /** Streams whose folders weren't there at the start. */
     private final Set<StreamId> absent = ConcurrentHashMap.newKeySet();
-    /** Result of the last look at each folder. */
+
+    private final HeadBudget heads;
+    /** Result of the last look at each folder, also of an idle stream. */
     private final Map<StreamId, QuickCheck.Look> looks = new ConcurrentHashMap<>();
     /** Bytes of the files in each folder at that look. */
     private final Map<StreamId, Long> bytesSeen = new ConcurrentHashMap<>();
@@ -85,6 +88,7 @@ public final class Archive implements AutoCloseable {
         this.open = open;
         this.disk = disk;
         this.wallMs = wallMs;
+        heads = new HeadBudget(wallMs);
         blockBytes = checkLimits(limits);
     }
 
@@ -185,10 +189,20 @@ public final class Archive implements AutoCloseable {
         QuickCheck.Look before = looks.getOrDefault(record.id(), QuickCheck.Look.NONE);
         QuickCheck.Look now = stream.look(before);
         looks.put(record.id(), now);
-        if (!now.equals(before) && stream.bytes() == 0) {
+        if (now.changed() != before.changed() && stream.bytes() == 0) {
             bytesSeen.put(record.id(), Disk.bytesIn(folderOf(root, record.id())));
         }
         return (!now.equals(before) && !stream.endsAsItDid()) || stream.hasNewHoles();
+    }
+
+    /** True if the last {@link #look} at a stream has left files for the next one, because {@link #heads} was empty. No I/O. */
+    public boolean hasUnfinishedLook(StreamId id) {
+        return looks.getOrDefault(id, QuickCheck.Look.NONE).isUnfinished();
+    }
+
+    /** The budget that all looks share. */
+    public HeadBudget heads() {
+        return heads;
     }
 
     /** Bytes that a stream has on disk. If its archive wasn't opened yet, the last {@link #look} tells. No I/O. */
@@ -262,8 +276,10 @@ public final class Archive implements AutoCloseable {
                 return null;
             });
         }
-        looks.keySet().removeIf(isIdle);
-        bytesSeen.keySet().removeIf(isIdle);
+        // A fault may end without a change of the folder, as when a file becomes readable again.
+        looks.entrySet()
+                .removeIf(look ->
+                        look.getValue().hasFaults() && !look.getValue().isUnfinished() && isIdle.test(look.getKey()));
     }
 
     public static Path folderOf(Path root, StreamId id) {

@@ -2,12 +2,14 @@ package dev.tidemark.tier;
 
 import dev.tidemark.archive.data.Disk;
 import dev.tidemark.runtime.BlockingCalls;
+import dev.tidemark.runtime.Points;
 import dev.tidemark.tier.owner.Tombstones;
 import java.io.EOFException;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
 import java.nio.file.DirectoryIteratorException;
+import java.nio.file.DirectoryNotEmptyException;
 import java.nio.file.DirectoryStream;
 import java.nio.file.FileSystemException;
 import java.nio.file.Files;
@@ -21,6 +23,7 @@ import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 import java.util.UUID;
+import java.util.regex.Pattern;
 
 /**
  * Objects as files of a directory, such as one on another disk. A file gets its name only when its content is on disk, so a file that a
@@ -28,6 +31,10 @@ import java.util.UUID;
  */
 public final class DirectoryStore implements ObjectStore {
     private static final String UNFINISHED = ".part";
+    /** The folder of a day's segments: see {@link StreamObjects}. It goes with its last segment, so it may vanish at any moment. */
+    private static final Pattern DAY = Pattern.compile(".*/log/\\d{4}-\\d\\d-\\d\\d");
+    /** Each failed attempt to begin a file needs another deletion that empties its folder. */
+    private static final int ATTEMPTS = 16;
 
     private final Path root;
 
@@ -48,21 +55,52 @@ public final class DirectoryStore implements ObjectStore {
 
     private void write(String name, Path content) throws IOException {
         Path file = root.resolve(name);
-        Path directory = Disk.directoryOf(file);
-        // Uploads of different streams share the upper directories.
-        synchronized (this) {
-            Disk.createDirectories(directory);
-        }
         // Several nodes may write the same mark at once.
         Path aside = root.resolve(name + (FormatMark.isMark(name) ? "." + UUID.randomUUID() : "") + UNFINISHED);
         try {
-            Files.copy(content, aside, StandardCopyOption.REPLACE_EXISTING, StandardCopyOption.COPY_ATTRIBUTES);
+            copy(content, aside);
             Disk.REAL.force(aside);
             Files.move(aside, file, StandardCopyOption.ATOMIC_MOVE);
         } finally {
             Files.deleteIfExists(aside);
         }
-        Disk.REAL.forceDirectory(directory);
+        forceEntry(file);
+    }
+
+    /** Makes the folder too, and does so again if a deletion removes it before the file is there. */
+    private void copy(Path content, Path to) throws IOException {
+        for (int attempt = 1; ; attempt++) {
+            // Uploads of different streams share the upper directories.
+            synchronized (this) {
+                Disk.createDirectories(Disk.directoryOf(to));
+            }
+            Points.pass();
+            try {
+                Files.copy(content, to, StandardCopyOption.REPLACE_EXISTING, StandardCopyOption.COPY_ATTRIBUTES);
+                return;
+            } catch (NoSuchFileException e) {
+                if (attempt == ATTEMPTS || !isDay(Disk.directoryOf(to)) || !Files.exists(content)) {
+                    throw e;
+                }
+            }
+        }
+    }
+
+    /** Waits until the disk knows that a file is there, or is gone. */
+    private void forceEntry(Path file) throws IOException {
+        Path directory = Disk.directoryOf(file);
+        try {
+            Disk.REAL.forceDirectory(directory);
+        } catch (NoSuchFileException e) {
+            if (!isDay(directory)) {
+                throw e;
+            }
+            Disk.REAL.forceDirectory(Disk.directoryOf(directory));
+        }
+    }
+
+    private boolean isDay(Path directory) {
+        return DAY.matcher(withSlashes(directory)).matches() && !Files.isSymbolicLink(directory);
     }
 
     @Override
@@ -111,11 +149,18 @@ public final class DirectoryStore implements ObjectStore {
                     found.add(new Stored(name, TierOwner.EMPTY.length()));
                     continue;
                 }
-                BasicFileAttributes file = Files.readAttributes(entry, BasicFileAttributes.class);
-                if (file.isDirectory()) {
-                    collect(entry, prefix, found);
-                } else {
-                    found.add(new Stored(name, file.size()));
+                try {
+                    BasicFileAttributes file = Files.readAttributes(entry, BasicFileAttributes.class);
+                    if (file.isDirectory()) {
+                        Points.pass();
+                        collect(entry, prefix, found);
+                    } else {
+                        found.add(new Stored(name, file.size()));
+                    }
+                } catch (NoSuchFileException e) {
+                    if (!entry.toString().equals(e.getFile()) || !isDay(entry) || !Files.isDirectory(directory)) {
+                        throw e;
+                    }
                 }
             }
         } catch (DirectoryIteratorException e) {
@@ -128,13 +173,24 @@ public final class DirectoryStore implements ObjectStore {
         BlockingCalls.check();
         Path file = root.resolve(name);
         if (Files.deleteIfExists(file)) {
-            Disk.REAL.forceDirectory(Disk.directoryOf(file));
+            forceEntry(file);
+        }
+        if (isDay(Disk.directoryOf(file))) {
+            removeIfEmpty(Disk.directoryOf(file));
         }
         StreamObjects stream = StreamObjects.isRecord(name) ? StreamObjects.owning(name) : null;
         if (stream != null && hasNoObject(Disk.directoryOf(file))) {
             removeRest(root.resolve(stream.folder()));
         } else if (name.startsWith(Tombstones.ROOT) && Files.exists(Disk.directoryOf(file))) {
             removeRest(Disk.directoryOf(file));
+        }
+    }
+
+    private synchronized void removeIfEmpty(Path directory) throws IOException {
+        try {
+            Files.deleteIfExists(directory);
+        } catch (DirectoryNotEmptyException e) {
+            // It goes with its last object.
         }
     }
 
@@ -151,13 +207,17 @@ public final class DirectoryStore implements ObjectStore {
                 removeUnfinished(entry);
             } else if (entry.toString().endsWith(UNFINISHED) && !FormatMark.isMark(nameOf(entry))) {
                 Files.deleteIfExists(entry);
-                Disk.REAL.forceDirectory(directory);
+                forceEntry(entry);
             }
         }
     }
 
     private String nameOf(Path file) {
-        return root.relativize(file).toString().replace(root.getFileSystem().getSeparator(), "/");
+        return withSlashes(root.relativize(file));
+    }
+
+    private String withSlashes(Path path) {
+        return path.toString().replace(root.getFileSystem().getSeparator(), "/");
     }
 
     /** A stream's last record goes after all its objects. Empty directories are left then, and files that a crash has cut short. */

@@ -16,29 +16,41 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Takes a quick look at an archive's folder: the starts of the files tell which other files are missing. Nothing else is read. Blocking.
+ * Takes a quick look at an archive's folder: the heads of the files show which other files are missing. Nothing else is read. A look goes on
+ * where the last one ended, as long as the older files are the same. Blocking.
  */
 public final class QuickCheck {
     private final ArchiveFolder folder;
+    private final HeadBudget budget;
 
     /**
-     * State of a folder.
+     * State of a folder. Its size doesn't depend on the number of files, because one is kept for each folder.
      *
      * @param changed another number after each change of the folder; that of a closed archive changes whenever it is used
-     * @param files another number if there are other roll files, or if some of them had faults
+     * @param through cycle of the newest file whose head was read, or {@link RollFiles#NONE}
+     * @param files hash of the cycles up to there
+     * @param usable cycle of the newest usable file among those, or {@link RollFiles#NONE}
+     * @param hasFaults true if files are missing or unusable
+     * @param isUnfinished true if the budget has ended before the last file
      */
-    public record Look(long changed, int files) {
-        public static final Look NONE = new Look(Long.MIN_VALUE, 0);
+    public record Look(long changed, int through, int files, int usable, boolean hasFaults, boolean isUnfinished) {
+        public static final Look NONE = new Look(Long.MIN_VALUE, RollFiles.NONE, 0, RollFiles.NONE, false, false);
+
+        /** A folder with faults is read from its start again, because a file may have been mended. */
+        private boolean goesOnWith(int[] cycles) {
+            return (isUnfinished || !hasFaults) && files == hash(cycles, through);
+        }
     }
 
-    public QuickCheck(ArchiveFolder folder) {
+    public QuickCheck(ArchiveFolder folder, HeadBudget budget) {
         this.folder = folder;
+        this.budget = budget;
     }
 
     /**
      * Looks at the folder and notes what is wrong.
      *
-     * @param before result of the last look: if the files are the same since, they aren't looked at
+     * @param before result of the last look
      * @param changedMs time of the folder's last change
      * @param views gives the archive, if it is open; otherwise only the files that a clean stop left are looked at
      */
@@ -50,7 +62,7 @@ public final class QuickCheck {
             StreamId stream) {
         ArchiveView view = views.get();
         long changed = changedMs * 31 + (view == null ? RollFiles.NONE : view.end().cycle);
-        if (changed == before.changed) {
+        if (changed == before.changed && (!before.isUnfinished || budget.isEmpty())) {
             return before;
         }
         ProvenEnd proven = provenBy(view);
@@ -60,17 +72,28 @@ public final class QuickCheck {
                 .sorted()
                 .toList();
         troubles.putAside(stream, aside);
-        int files = 31 * Arrays.hashCode(cycles) + proven.cycle();
-        if (files == before.files) {
-            return new Look(changed, files);
-        }
-        Map<String, String> wrong = run(cycles, proven);
+        Look from = before.goesOnWith(cycles) ? before : Look.NONE;
+        Map<String, String> wrong = new TreeMap<>();
+        Look now = run(from, changed, cycles, proven, wrong);
         if (!wrong.isEmpty() && provenBy(views.get()).cycle() != proven.cycle()) {
             // The newest file is another by now, so a pruning may have removed the one that we miss.
             return Look.NONE;
         }
-        troubles.looked(stream, wrong, file -> Files.exists(folder.path().resolve(file)));
-        return new Look(changed, wrong.isEmpty() ? files : files + 1);
+        troubles.looked(
+                stream,
+                wrong,
+                file -> isBetween(from, file, now) && Files.exists(folder.path().resolve(file)));
+        return now;
+    }
+
+    private static int hash(int[] cycles, int through) {
+        return Arrays.stream(cycles).filter(cycle -> cycle <= through).reduce(0, (hash, cycle) -> 31 * hash + cycle);
+    }
+
+    /** True if a file was judged on the way from one look to the next. */
+    private boolean isBetween(Look from, String file, Look to) {
+        int cycle = folder.files().cycleOf(file);
+        return cycle > from.through && (cycle <= to.through || !to.isUnfinished);
     }
 
     private ProvenEnd provenBy(@Nullable ArchiveView view) {
@@ -78,21 +101,21 @@ public final class QuickCheck {
     }
 
     /**
-     * Descriptions of the faults, by file.
+     * Reads the heads that follow those of a look, as far as the budget allows.
      *
      * @param cycles the roll files, rising
      * @param proven end of the part to judge: files above it are still being made, or are left to recovery
+     * @param wrong takes descriptions of the faults, by file
      */
-    private Map<String, String> run(int[] cycles, ProvenEnd proven) {
-        Map<String, String> wrong = new TreeMap<>();
+    private Look run(Look from, long changed, int[] cycles, ProvenEnd proven, Map<String, String> wrong) {
         CheckedFiles files = new CheckedFiles(folder, Archive.EXCERPT_BYTES_CEILING);
-        CheckedFiles.@Nullable Start before = null;
-        int newest = RollFiles.NONE;
-        for (int cycle : cycles) {
-            if (cycle > proven.cycle()) {
-                break;
-            }
-            newest = cycle;
+        int[] unread = Arrays.stream(cycles)
+                .filter(cycle -> cycle > from.through && cycle <= proven.cycle())
+                .toArray();
+        int usable = from.usable;
+        int read = 0;
+        while (read < unread.length && budget.take()) {
+            int cycle = unread[read++];
             CheckedFiles.Start start = files.start(cycle);
             if (!start.isUsable()) {
                 if (Files.exists(folder.file(cycle))) {
@@ -101,26 +124,28 @@ public final class QuickCheck {
             } else if (start.content() != cycle) {
                 wrong.put(name(cycle), "holds what belongs into " + name(start.content()));
             } else {
-                missingBetween(before, start, wrong);
-                before = start;
+                missingBetween(usable, start, wrong);
+                usable = cycle;
             }
         }
-        if (newest < proven.cycle()) {
+        if (proven.cycle() != RollFiles.NONE && Arrays.binarySearch(cycles, proven.cycle()) < 0) {
             String held = ": it held events up to " + folder.idText(proven.last());
             wrong.putIfAbsent(name(proven.cycle()), gone(proven.cycle()) + held);
         }
-        return wrong;
+        int through = read == 0 ? from.through : unread[read - 1];
+        boolean hasFaults = from.hasFaults || !wrong.isEmpty();
+        return new Look(changed, through, hash(cycles, through), usable, hasFaults, read < unread.length);
     }
 
-    private void missingBetween(
-            CheckedFiles.@Nullable Start before, CheckedFiles.Start start, Map<String, String> wrong) {
+    /** @param before cycle of the usable file before this one, or {@link RollFiles#NONE} */
+    private void missingBetween(int before, CheckedFiles.Start start, Map<String, String> wrong) {
         int expected = start.before().fileBefore;
         String upTo = "events up to " + folder.idText(start.before().last);
-        boolean isGone = before == null ? start.before().events > 0 : isOther(expected, before);
+        boolean isGone = before == RollFiles.NONE ? start.before().events > 0 : isOther(expected, before);
         if (!isGone || expected < Pruning.noted(folder.path()).cycle) {
             return;
         }
-        if (before != null) {
+        if (before != RollFiles.NONE) {
             wrong.putIfAbsent(name(expected), gone(expected) + ": it held " + upTo);
         } else {
             String events = start.before().events + " " + upTo;
@@ -132,8 +157,8 @@ public final class QuickCheck {
         }
     }
 
-    private static boolean isOther(int expected, CheckedFiles.Start before) {
-        return expected != RollFiles.NONE && expected != before.cycle();
+    private static boolean isOther(int expected, int before) {
+        return expected != RollFiles.NONE && expected != before;
     }
 
     private String name(int cycle) {

@@ -10,6 +10,7 @@ import dev.tidemark.archive.ArchivedOrdinals;
 import dev.tidemark.archive.StreamRecords;
 import dev.tidemark.archive.StripeCount;
 import dev.tidemark.archive.check.ArchiveCheck;
+import dev.tidemark.archive.check.HeadBudget;
 import dev.tidemark.archive.check.ProvenEnd;
 import dev.tidemark.archive.check.QuickCheck;
 import dev.tidemark.archive.data.Disk;
@@ -695,11 +696,14 @@ public final class StreamArchive implements ArchiveAppender, ArchiveCopy.Source 
 
     // ---- checks and the end of use
 
-    /** Looks quickly for missing files, as {@link QuickCheck#look} does, and notes them in {@link Archive#troubles}. */
+    /**
+     * Looks quickly for missing files, as {@link QuickCheck#look} does, and notes them in {@link Archive#troubles}. The shared queue waits for
+     * no budget, because many streams depend on its few files.
+     */
     public QuickCheck.Look look(QuickCheck.Look before) {
         return files.isDeleted()
                 ? before
-                : new QuickCheck(folder)
+                : new QuickCheck(folder, id.name().isShared() ? HeadBudget.unlimited() : archive.heads())
                         .look(
                                 before,
                                 archive.disk().changedMs(path()),

@@ -1,5 +1,6 @@
 package dev.tidemark.shard.storage;
 
+import dev.tidemark.archive.Archive;
 import dev.tidemark.archive.ArchiveException;
 import dev.tidemark.event.id.StreamId;
 import dev.tidemark.fold.Orphans;
@@ -16,13 +17,19 @@ import java.util.ArrayDeque;
 import java.util.Collection;
 import java.util.Deque;
 import java.util.Iterator;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Looks after the streams that nobody uses: notices missing files, and has the events folded that dead processes left in Redis. One event loop. */
+/**
+ * Looks after the streams that nobody uses: notices missing files, and has the events folded that dead processes left in Redis. No round waits
+ * for {@link Archive#heads}: a folder with unread heads is taken up again once a second. One event loop; the looks run on workers.
+ */
 final class ArchiveSurvey implements Orphans.Ports {
     private static final Logger LOG = LoggerFactory.getLogger(ArchiveSurvey.class);
 
@@ -41,12 +48,19 @@ final class ArchiveSurvey implements Orphans.Ports {
     private final StreamStore store;
     private final Folds fold;
     private final RetentionVerticle retention;
+    private final Archive archives;
+
+    /** The streams whose folders have unread heads, in the order of their turns. Guarded by this. */
+    private final Set<StreamId> unfinished = new LinkedHashSet<>();
+    /** The streams that a worker looks at now. */
+    private final Set<StreamId> looking = ConcurrentHashMap.newKeySet();
 
     ArchiveSurvey(Storage.Ground ground, StreamStore store, Folds fold, RetentionVerticle retention) {
         this.ground = ground;
         this.store = store;
         this.fold = fold;
         this.retention = retention;
+        archives = ground.found().archive();
     }
 
     void begin(StreamDirectory directory) {
@@ -73,6 +87,13 @@ final class ArchiveSurvey implements Orphans.Ports {
                         "the archives can't be looked at",
                         () -> survey(new ArrayDeque<>(streams)))
                 .onSuccess(surveyed -> tellOfMissingFiles());
+        ground.work()
+                .every(
+                        BackgroundWork.OFTEN_MS,
+                        "the archives can't be looked at",
+                        () -> unfinishedCount() == 0
+                                ? Future.succeededFuture()
+                                : ground.work().onWorker(() -> finishLooks(directory)));
         List<LiveStream> known = List.copyOf(streams);
         Orphans orphans = new Orphans(ground.liveLog(), ground.liveLog(), this, ground.clock());
         ground.vertx().setTimer(ORPHANS_MS, timer -> orphans.lookAt(known));
@@ -118,15 +139,40 @@ final class ArchiveSurvey implements Orphans.Ports {
                 .onComplete(passed -> surveyIdle(directory, left, done), done::fail);
     }
 
+    private void finishLooks(StreamDirectory directory) {
+        for (int left = unfinishedCount(); left > 0 && !archives.heads().isEmpty(); left--) {
+            Optional.ofNullable(directory.find(takeUnfinished())).ifPresent(this::look);
+        }
+    }
+
+    private synchronized int unfinishedCount() {
+        return unfinished.size();
+    }
+
+    private synchronized StreamId takeUnfinished() {
+        StreamId first = unfinished.iterator().next();
+        unfinished.remove(first);
+        return first;
+    }
+
+    private synchronized void addUnfinished(StreamId stream) {
+        unfinished.add(stream);
+    }
+
     private void look(KeeperStream stream) {
-        if (isStopping()) {
+        if (isStopping() || !looking.add(stream.id())) {
             return;
         }
         boolean lost = false;
         try {
             lost = store.look(stream.record());
+            if (archives.hasUnfinishedLook(stream.id())) {
+                addUnfinished(stream.id());
+            }
         } catch (ArchiveException e) {
             LOG.warn("{}", e.getMessage());
+        } finally {
+            looking.remove(stream.id());
         }
         if (lost || fold.status(stream).isFailing()) {
             fold.fold(stream).onFailure(failure -> LOG.debug("{}", failure.getMessage()));
@@ -134,7 +180,7 @@ final class ArchiveSurvey implements Orphans.Ports {
     }
 
     private void tellOfMissingFiles() {
-        int count = ground.found().archive().troubles().all().size();
+        int count = archives.troubles().all().size();
         if (count > 0) {
             LOG.warn(
                     "{} files of archives are missing or damaged: the rest is served, readers are told of the gaps",
