@@ -13,15 +13,18 @@ import dev.tidemark.event.Limits;
 import dev.tidemark.event.id.Position;
 import dev.tidemark.event.id.StreamId;
 import dev.tidemark.runtime.Clock;
+import dev.tidemark.runtime.JobLock;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.BooleanSupplier;
 import java.util.function.LongSupplier;
 import java.util.function.Predicate;
+import java.util.stream.Stream;
 import net.openhft.chronicle.core.io.BackgroundResourceReleaser;
 import org.jspecify.annotations.Nullable;
 
@@ -59,6 +62,9 @@ public final class Archive implements AutoCloseable {
     private final Map<StreamId, QuickCheck.Look> looks = new ConcurrentHashMap<>();
     /** Bytes of the files in each folder at that look. */
     private final Map<StreamId, Long> bytesSeen = new ConcurrentHashMap<>();
+    /** Keeps a look and a removal of one folder apart. Otherwise the look would report the removed files as missing, for good. */
+    private final List<JobLock> folderLocks =
+            Stream.generate(JobLock::new).limit(64).toList();
 
     private volatile boolean ended;
     private volatile BooleanSupplier mayWriteBlocks = () -> false;
@@ -184,15 +190,30 @@ public final class Archive implements AutoCloseable {
      * @throws ArchiveException if the folder can't be read
      */
     public boolean look(StreamRecord record) {
-        StreamArchive used = streams.get(record.id());
-        StreamArchive stream = used == null ? new StreamArchive(this, record, folderOf(root, record.id())) : used;
-        QuickCheck.Look before = looks.getOrDefault(record.id(), QuickCheck.Look.NONE);
-        QuickCheck.Look now = stream.look(before);
-        looks.put(record.id(), now);
-        if (now.changed() != before.changed() && stream.bytes() == 0) {
-            bytesSeen.put(record.id(), Disk.bytesIn(folderOf(root, record.id())));
+        StreamArchive stream;
+        boolean hasChanged;
+        JobLock lock = lockFolder(record.id());
+        try {
+            StreamArchive used = streams.get(record.id());
+            stream = used == null ? new StreamArchive(this, record, folderOf(root, record.id())) : used;
+            QuickCheck.Look before = looks.getOrDefault(record.id(), QuickCheck.Look.NONE);
+            QuickCheck.Look now = stream.look(before);
+            looks.put(record.id(), now);
+            hasChanged = !now.equals(before);
+            if (now.changed() != before.changed() && stream.bytes() == 0) {
+                bytesSeen.put(record.id(), Disk.bytesIn(folderOf(root, record.id())));
+            }
+        } finally {
+            lock.unlock();
         }
-        return (!now.equals(before) && !stream.endsAsItDid()) || stream.hasNewHoles();
+        return (hasChanged && !stream.endsAsItDid()) || stream.hasNewHoles();
+    }
+
+    /** Takes the lock of a folder, which other folders share. The caller unlocks it, and takes no other lock meanwhile. */
+    private JobLock lockFolder(StreamId id) {
+        JobLock lock = folderLocks.get(Math.floorMod(id.generation().number(), folderLocks.size()));
+        lock.lock();
+        return lock;
     }
 
     /** True if the last {@link #look} at a stream has left files for the next one, because {@link #heads} was empty. No I/O. */
@@ -297,6 +318,7 @@ public final class Archive implements AutoCloseable {
             stream.delete();
         }
         Path folder = folderOf(root, id);
+        JobLock lock = lockFolder(id);
         try {
             // The record must go last: as long as it is there, an interrupted deletion is known of.
             for (Path entry : Disk.entries(folder)) {
@@ -307,11 +329,13 @@ public final class Archive implements AutoCloseable {
             if (Files.isDirectory(folder)) {
                 disk.forceDirectory(folder);
             }
+            absent.remove(id);
+            forget(id);
         } catch (IOException e) {
             throw Disk.failed("the archive of " + id + " can't be removed", e);
+        } finally {
+            lock.unlock();
         }
-        absent.remove(id);
-        forget(id);
     }
 
     /** Closes the archive of an incarnation for good and leaves its files, because these get another name. */
@@ -321,7 +345,12 @@ public final class Archive implements AutoCloseable {
             stream.close();
             stream.delete();
         }
-        forget(id);
+        JobLock lock = lockFolder(id);
+        try {
+            forget(id);
+        } finally {
+            lock.unlock();
+        }
     }
 
     private void forget(StreamId id) {

@@ -14,6 +14,9 @@ import dev.tidemark.event.id.Problem;
 import dev.tidemark.event.id.StreamName;
 import dev.tidemark.event.id.StripeId;
 import dev.tidemark.livelog.FakeLiveLog;
+import dev.tidemark.shard.BackgroundWork;
+import dev.tidemark.simulation.machine.Holds;
+import dev.tidemark.simulation.machine.JobKind;
 import java.io.IOException;
 import java.util.List;
 import org.junit.jupiter.api.Test;
@@ -21,7 +24,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** An older copy of Redis brings back no stream that a single server has deleted. */
+/** A stream that a single server has deleted leaves no trouble, and no older copy of Redis brings it back. */
 class DeletedStreamsTest {
     private static void startWith(ShardScene s, Runnable olderRedis, boolean losesPower) throws IOException {
         s.site.kill(losesPower);
@@ -116,6 +119,27 @@ class DeletedStreamsTest {
                     Problem.Kind.UNAVAILABLE,
                     assertThrows(Problem.class, () -> s.read("s")).kind());
             assertTrue(s.world.redis.exists(key));
+        });
+    }
+
+    @Test
+    void aLookThatADeletionOvertakesMissesNoFile() throws Exception {
+        play(SERVER, FOLDERS, s -> {
+            int point = 0;
+            for (; ; point++) {
+                s.archive("s", "one");
+                Holds.Trap trap = s.world.holds.trap(JobKind.LOOK, point);
+                if (!s.world.time.runUntil(trap::hasCaught, 2 * BackgroundWork.SELDOM_MS)) {
+                    break;
+                }
+                s.beginToDelete("s");
+                s.run(1_000);
+                trap.open();
+                s.run(1_000);
+                assertFalse(s.has("s"));
+                assertNoTrouble(s);
+            }
+            assertTrue(point > 0, "no look is held");
         });
     }
 }

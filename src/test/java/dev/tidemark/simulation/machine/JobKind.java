@@ -20,6 +20,8 @@ public enum JobKind {
             "archive.store.ArchiveRead",
             "tier.owner.TieredArchive",
             "archive.shared.ArchiveParts"),
+    /** The search for missing files. */
+    LOOK("archive.check.QuickCheck"),
     OTHER_JOB;
 
     private static final StackWalker STACK = StackWalker.getInstance(StackWalker.Option.RETAIN_CLASS_REFERENCE);
