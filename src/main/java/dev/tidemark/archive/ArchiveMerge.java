@@ -32,7 +32,7 @@ public final class ArchiveMerge {
     /**
      * A member.
      *
-     * @param archive open, and without damage
+     * @param archive open, as a restore has written it
      * @param lossesAtEnd losses behind its last event
      */
     public record Member(StreamArchive archive, List<Gap> lossesAtEnd) {}
@@ -147,6 +147,9 @@ public final class ArchiveMerge {
         /** The ordinals that the member had pruned; null before its first waypoint. */
         private @Nullable StripeCount pruned;
 
+        /** The last event that was read or pruned. */
+        private Position last = Position.ZERO;
+
         private long lastOrdinal;
         private boolean ended;
 
@@ -195,10 +198,16 @@ public final class ArchiveMerge {
 
         private void take(Excerpt excerpt) {
             if (excerpt.marksHole()) {
-                throw new ArchiveException(ArchiveException.Kind.DAMAGED, "member " + stripe + " is damaged");
-            }
-            if (excerpt.isWaypoint()) {
+                // Only a loss can span the events of other members. A hole has no ordinal, so it repeats the last one.
+                long ordinal = Math.max(
+                        1,
+                        excerpt.stripesBefore()
+                                .getOrDefault(0, StripeCount.NONE)
+                                .lastOrdinal());
+                waiting.add(new Missing(new OrdinalRange(ordinal, ordinal), true, last, excerpt.key()));
+            } else if (excerpt.isWaypoint()) {
                 pruned = pruned == null ? excerpt.stripesBefore().getOrDefault(0, StripeCount.NONE) : pruned;
+                last = excerpt.key();
             } else if (excerpt.isMissing()) {
                 waiting.add(new Missing(
                         excerpt.ordinals(), excerpt.isLost(), excerpt.missingAfter(), excerpt.missingThrough()));
@@ -218,6 +227,7 @@ public final class ArchiveMerge {
         private void event(Excerpt excerpt) {
             Position id = excerpt.key();
             place(id.previous());
+            last = id;
             items.add(new Item(id, Arrays.copyOf(excerpt.bytes(), excerpt.length()), excerpt.ordinal(), null));
             StoredRequest request = excerpt.hasProducer() ? excerpt.storedRequest() : null;
             if (request != null) {

@@ -60,6 +60,9 @@ public final class ArchiveRebuild implements AutoCloseable {
     /** End of a place that the copy couldn't read, until the next event has come; else {@link Position#ZERO}. */
     private Position holeThrough = Position.ZERO;
 
+    /** End of the last loss that was archived. */
+    private Position lostThrough = Position.ZERO;
+
     private final Position needed;
 
     private boolean begun;
@@ -311,11 +314,26 @@ public final class ArchiveRebuild implements AutoCloseable {
         }
     }
 
+    /**
+     * Reports a hole if the totals name an event that hasn't come, and no loss covers it. The counts don't show such a hole if the server has
+     * lost events of the copy, and has given their ordinals again. Its size is unknown, so it counts as one event.
+     */
+    private void uncountedHole(Position next) {
+        if (compared.isAfter(last)
+                && compared.isAfter(Position.max(lostThrough, holeThrough))
+                && compared.isBefore(next)) {
+            flush();
+            archive.appendHole(compared);
+            lostCount++;
+        }
+    }
+
     private void event(Excerpt excerpt) {
         if (holeThrough.isAfter(last)) {
             hole(excerpt);
         }
         Position id = excerpt.key();
+        uncountedHole(id);
         boolean full = events.count() >= Limits.SLICE_EVENTS_MAX || events.slabLength() >= Limits.SLICE_BYTES_MAX;
         if (full || id.isAfter(sliceEnd)) {
             flush();
@@ -342,6 +360,7 @@ public final class ArchiveRebuild implements AutoCloseable {
         archive.appendMissing(stripe, ordinals, lost, after, through);
         written = true;
         of(stripe).add(ordinals);
+        lostThrough = lost ? Position.max(lostThrough, through) : lostThrough;
     }
 
     private void producers(List<ProducerCheckpoint.Part> parts) {

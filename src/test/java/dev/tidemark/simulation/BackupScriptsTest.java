@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import dev.tidemark.archive.data.Disk;
 import dev.tidemark.event.id.Position;
 import dev.tidemark.event.id.StreamName;
 import dev.tidemark.group.GroupId;
@@ -17,6 +18,8 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Backups beside other clients. {@link BackupPromises} checks each run. */
 class BackupScriptsTest {
@@ -147,6 +150,37 @@ class BackupScriptsTest {
             scene.run(60_000);
             // The note of the run and the segment.
             backups.killAfterWrites(2);
+            assertFalse(backups.run(true, BackupRequests.NOTHING));
+            assertEquals(1, scene.world.counts.get("holes in backups"));
+        });
+    }
+
+    /** The server has given the ordinals of the backup's last events again, so the hole leaves none missing. */
+    @ParameterizedTest
+    @ValueSource(ints = {0, 1, 2, 6})
+    void aRestoreHasAGapForAHoleAfterEventsThatTheServerHasLost(int lost) throws Exception {
+        ShardScene.play(Plan.Kind.SERVER_WITH_TIER, ShardScene.FOLDERS, scene -> {
+            History stream = scene.create(StreamKind.AGING);
+            scene.stopAndStart();
+            for (int i = 0; i < lost; i++) {
+                scene.append(stream);
+            }
+            Backups backups = new Backups(scene.world, scene.site, scene.model, scene.writers);
+            backups.complete();
+            scene.kill();
+            Disk.deleteTree(scene.site.owner.machine.remains());
+            scene.world.emptyRedis();
+            scene.model.lose(true);
+            scene.start();
+            for (int files = 0; files < 2; files++) {
+                scene.append(stream);
+                scene.await(scene.writers.fold(stream));
+                scene.stop();
+                scene.world.time.run(26 * StreamKind.PRUNED_MS);
+                scene.start();
+            }
+            scene.append(stream);
+            scene.run(120_000);
             assertFalse(backups.run(true, BackupRequests.NOTHING));
             assertEquals(1, scene.world.counts.get("holes in backups"));
         });

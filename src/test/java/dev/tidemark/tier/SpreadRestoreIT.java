@@ -261,6 +261,27 @@ class SpreadRestoreIT {
         ArchiveContract.assertSame(events, ArchiveContract.readAll(restore()).events());
     }
 
+    /** Member 1 starts again without its event, gives that ordinal to another one, and prunes it before the next backup. */
+    @Test
+    void aHoleThatLeavesNoOrdinalMissingIsAGap() throws IOException {
+        Random random = new Random(1);
+        fold(1, random, 10);
+        backUp(Sample.at(10, 1));
+        StreamRecord record = member(1).record();
+        members.set(1, files.open(dir.resolve("again"), Disk.REAL, record));
+        fold(1, random, 20);
+        fold(0, random, 30);
+        fold(1, random, Sample.DAY_MS + 10);
+        Position pruned = Sample.at(20, 1);
+        var unused = member(1).prune(Sample.at(Sample.DAY_MS, 0), Long.MAX_VALUE, 0, Position.MAX);
+        backUp(Sample.at(Sample.DAY_MS + 10, 1));
+
+        ArchivePage page = restore().read(Position.ZERO, Position.MAX, 10, 1 << 20);
+        assertEquals(3, page.events().count());
+        assertEquals(List.of(new Gap(Sample.at(10, 1), pruned, Gap.Reason.LOST)), page.gaps());
+        assertEquals(1, restored.get(0).lost());
+    }
+
     @Test
     void aMissingMemberIsDamageAndAGap() throws IOException {
         fillAll();
