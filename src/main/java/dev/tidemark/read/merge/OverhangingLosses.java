@@ -22,21 +22,21 @@ import org.jspecify.annotations.Nullable;
 public final class OverhangingLosses implements PagedRead {
     /** The indexes of the streams that were read last. Any thread. */
     public static final class Indexes {
-        private static final int STREAMS_MAX = 64;
+        static final int STREAMS_MAX = 64;
 
         /** For all streams together, which keeps the indexes of a shard below 2 MiB. */
-        private static final int PAGES_MAX = 10_000;
+        static final int PAGES_MAX = 10_000;
 
         /** @param version changes when lost files are folded again, which may put new records among old events */
-        private record Key(StreamId stream, long version) {}
+        record Key(StreamId stream, long version) {}
 
         private final Map<Key, LossIndex> byStream = new LinkedHashMap<>();
 
-        private synchronized @Nullable LossIndex get(Key key) {
+        synchronized @Nullable LossIndex get(Key key) {
             return byStream.get(key);
         }
 
-        private synchronized void put(Key key, LossIndex index) {
+        synchronized void put(Key key, LossIndex index) {
             byStream.remove(key);
             if (index.pages().size() <= PAGES_MAX) {
                 byStream.put(key, index);
