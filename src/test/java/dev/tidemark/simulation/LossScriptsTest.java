@@ -14,6 +14,8 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /** A start announces each loss, and no other. */
 class LossScriptsTest {
@@ -201,6 +203,23 @@ class LossScriptsTest {
             s.stop();
             s.startFromTier();
             s.assertWhole("s", "one", "two");
+        });
+    }
+
+    /** Only the first owner after a clean stop knows that the archive has all that the older key lacks. */
+    @ParameterizedTest
+    @CsvSource({"1, " + FOLDERS, "1, archive.young_bytes=2KiB", "2, " + FOLDERS})
+    void anOlderRedisAfterACleanStopIsNoGapAfterALaterKill(int stripes, String settings) throws Exception {
+        play(Plan.Kind.CLUSTER, settings, s -> {
+            s.create("s", Map.of("stripes", stripes));
+            Runnable older = s.world.saveRedis();
+            s.archive("s", "one");
+            s.stop();
+            older.run();
+            s.start();
+            s.assertWhole("s", "one");
+            s.killAndStart();
+            s.assertWhole("s", "one");
         });
     }
 }

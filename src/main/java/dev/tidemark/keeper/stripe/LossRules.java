@@ -76,6 +76,11 @@ final class LossRules {
                 && (lacksAcknowledged(e) || e.start().suspected().isAfter(e.newest()));
     }
 
+    /** True if only the clean stop excuses an older key. The start after a kill would take that key for a loss, unless it is fenced. */
+    static boolean isKeyExcused(StripeEvidence e) {
+        return e.start().isAllFolded() && isKeyOlder(e);
+    }
+
     static boolean needsCopiedWatermark(StripeEvidence e) {
         LiveLogState key = e.key().state();
         return e.stripe().isYoung()

@@ -213,12 +213,12 @@ public final class StripeOpening {
                     evidence = found;
                     keyPosition = found.key().state().lastGenerated();
                     packed = found.key().state().packed();
-                    return fence(found.key().state(), LossRules.lostAtEnd(found))
-                            .map(found);
+                    return fence(found).map(found);
                 });
     }
 
-    private Future<Void> fence(LiveLogState there, Position lost) {
+    private Future<Void> fence(StripeEvidence found) {
+        Position lost = LossRules.lostAtEnd(found);
         lacksEnd = !lost.equals(Position.ZERO);
         if (lacksEnd) {
             LOG.warn(
@@ -226,9 +226,11 @@ public final class StripeOpening {
                     context.stripe,
                     archived.watermark(),
                     lost);
-            return fenceAtLoss(there, lost);
+            return fenceAtLoss(found.key().state(), lost);
         }
-        return reservation.needsFence(context.stream.createdHere()) || before.happened()
+        return reservation.needsFence(context.stream.createdHere())
+                        || before.happened()
+                        || LossRules.isKeyExcused(found)
                 ? appender.fence(context.stripe, mint.fence(reservation.startMs()))
                 : Future.succeededFuture();
     }
