@@ -38,6 +38,7 @@ final class Faults {
     private Runnable older;
     private long savedMs;
     private long redisTroubledUntilMs;
+    private long silentUntilMs;
     private long lastEndMs;
     private long tierFailsSinceMs;
     private long uploadsResumeMs;
@@ -123,7 +124,12 @@ final class Faults {
         Owner node = dice.oneOf(site.processes);
         SimulatedMachine machine = node.machine;
         int ms = dice.nextInt(8_000);
-        switch (dice.nextInt(6)) {
+        int fault = dice.nextInt(6);
+        if (fault <= 2) {
+            // The others may already have decided to take its shards.
+            silentUntilMs = Math.max(silentUntilMs, world.time.elapsedMs() + ms + 2_000);
+        }
+        switch (fault) {
             case 0, 1 -> during("a node is paused", ms, machine::pause, machine::wake);
             case 2 ->
                 during(
@@ -186,6 +192,11 @@ final class Faults {
             redisTroubledUntilMs = world.time.elapsedMs() + ms + 2_000;
             during(fault, ms, begin, end);
         }
+    }
+
+    /** cluster.md: a take-over from a silent node waits for object storage. */
+    boolean hasSilentNode() {
+        return world.time.elapsedMs() <= silentUntilMs;
     }
 
     boolean isRedisWell() {

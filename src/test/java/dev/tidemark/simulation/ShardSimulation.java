@@ -305,10 +305,7 @@ final class ShardSimulation implements BackupTraffic.Others {
 
     /** An interim owner needs no tier for groups and appends. */
     private void checkInterim() {
-        if (site.isInterim()
-                && faults.isRedisWell()
-                && site.processes.stream().allMatch(node -> node.machine.cutsFromTable == 0)
-                && !model.hasLostData()) {
+        if (site.isInterim() && faults.isRedisWell() && !faults.hasSilentNode() && !model.hasLostData()) {
             streams().stream()
                     .filter(stream -> stream.kind.members() == 1
                             && servesAsInterim(site.shard(site.shardOf(stream.kind.stream, 0))))
