@@ -226,8 +226,7 @@ public class StreamSource {
 
     /** True if the archive may lack acknowledged events. */
     boolean mayLackSome() {
-        return archive.count().missing() > 0
-                || archive.count().stripes().values().stream().anyMatch(stripe -> stripe.lost() > 0);
+        return archive.count().missing() > 0 || archive.count().lost() > 0;
     }
 
     /** The parts between two positions of the known losses of acknowledged events. */
