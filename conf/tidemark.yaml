@@ -157,7 +157,7 @@ archive:
   # For many streams: small folds share one queue and one fsync, and a stream's events go to its folder when they exceed this size.
   # A stream costs next to nothing while it is idle. Versions that don't know the shared queue refuse the data once it is used.
   # auto (64KiB from 1000 streams on), none, 1KiB to 256KiB, or default: auto for new data, none for data of an earlier release.
-  # Always none with blocks: false.
+  # Always none with blocks: false. Under auto, deletions cause about 30 copies of the queue a day; with a size, 2 (see erase_within).
   young_bytes: default
 
 memory:
@@ -214,6 +214,7 @@ fold_max_lag: 10s
 # The bytes of a deleted stream leave the shared queue, the append-only file of the server's own Redis (after an hour at the latest),
 # and the directories that a node had for earlier shards, within so long.
 # Such a directory may have the only copy of events that Redis lost, and stays for half of this time. 4s to 365d.
+# With archive.young_bytes: auto, the bytes leave the shared queue after an hour at the latest.
 # Erased events leave all files and the tier within erase_within too.
 erase_within: 2d
 # Send buffer of a subscriber. A subscriber that fills it continues from the history, at its own pace. 64KiB to 256MiB.

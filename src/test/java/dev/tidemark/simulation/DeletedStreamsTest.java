@@ -19,12 +19,13 @@ import dev.tidemark.simulation.machine.Holds;
 import dev.tidemark.simulation.machine.JobKind;
 import java.io.IOException;
 import java.util.List;
+import java.util.Set;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** A stream that a single server has deleted leaves no trouble, and no older copy of Redis brings it back. */
+/** A stream that a single server has deleted is erased and leaves no trouble, and no older copy of Redis brings it back. */
 class DeletedStreamsTest {
     private static void startWith(ShardScene s, Runnable olderRedis, boolean losesPower) throws IOException {
         s.site.kill(losesPower);
@@ -140,6 +141,27 @@ class DeletedStreamsTest {
                 assertNoTrouble(s);
             }
             assertTrue(point > 0, "no look is held");
+        });
+    }
+
+    /** The first compaction of a process comes early. The second waits for as long as it may. */
+    @Test
+    void aDeletedStreamLeavesTheDefaultQueueAndItsCopyWithinAnHour() throws Exception {
+        play(Plan.Kind.SERVER_WITH_TIER, "memory.idle_after=1s", s -> {
+            for (String stream : List.of("a", "b", "c", "d", "e", "first", "second")) {
+                s.archive(stream, "<<" + stream + ">>");
+                s.run(2_000);
+            }
+            s.delete("first");
+            s.run(16 * 60_000);
+            assertEquals(Set.of(), Remains.placesOf("<<first>>", s.world, s.site));
+            s.delete("second");
+            s.run(45 * 60_000);
+            assertTrue(
+                    Remains.placesOf("<<second>>", s.world, s.site).stream().anyMatch(place -> place.endsWith(".seg")));
+            s.run(7 * 60_000);
+            assertEquals(Set.of(), Remains.placesOf("<<second>>", s.world, s.site));
+            s.assertWhole("e", "<<e>>");
         });
     }
 }

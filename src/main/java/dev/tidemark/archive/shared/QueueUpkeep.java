@@ -34,6 +34,10 @@ public final class QueueUpkeep {
 
     /** Of the one thread that tends the queue. */
     private @Nullable Compaction compaction;
+
+    private final CompactionPace pace;
+    /** The clock at the last look for a due compaction. */
+    private long lookedMs;
     /** True if memory knows more than the files. */
     private volatile boolean needsCompaction;
 
@@ -47,6 +51,7 @@ public final class QueueUpkeep {
         this.options = options;
         rows = queue.rows;
         wallMs = queue::wallMs;
+        pace = new CompactionPace(options.erasesMs());
     }
 
     /** True if unreadable entries have cost events since the last call. */
@@ -162,10 +167,7 @@ public final class QueueUpkeep {
         if (queue.log().usedCopy.get()) {
             needsCompaction = true;
         }
-        long removedMs = rows.removedMs;
-        // A clock that was set back must not put an erasure off.
-        boolean erases =
-                removedMs != Long.MAX_VALUE && Math.abs(wallMs.getAsLong() - removedMs) >= options.erasesMs() / 4;
+        boolean erases = isErasureDue();
         long outdatedBytes = rows.writtenBytes - rows.liveBytes;
         boolean makesRoom = outdatedBytes > Math.max(spareBytes, options.fileBytes() / FILE_PART);
         long joinBytes = rows.withPieces * (options.fileBytes() / JOINS_A_FILE);
@@ -174,9 +176,22 @@ public final class QueueUpkeep {
             return false;
         }
         compaction = new Compaction(queue);
+        pace.began(wallMs.getAsLong(), rows.liveBytes);
         compactions++;
         needsCompaction = false;
         return true;
+    }
+
+    /** A clock that was set back, while this process ran or before, must not put an erasure off. */
+    private boolean isErasureDue() {
+        long nowMs = wallMs.getAsLong();
+        long setBackMs = Math.max(0, lookedMs - nowMs);
+        lookedMs = nowMs;
+        if (rows.removedMs == Long.MAX_VALUE) {
+            return false;
+        }
+        rows.removedMs -= setBackMs;
+        return Math.abs(nowMs - rows.removedMs) >= pace.waitMs(rows.liveBytes);
     }
 
     private boolean compact(long copied, long spareBytes) {
@@ -188,6 +203,7 @@ public final class QueueUpkeep {
             queue.log().usedCopy.set(false);
             if (running.isComplete) {
                 completed = compactions;
+                pace.completed(wallMs.getAsLong());
             } else {
                 needsCompaction = true;
             }
