@@ -91,17 +91,18 @@ class CompactionPaceTest {
     })
     void theDeletionsOfADayShareFewCompactionsAndAreErasedInTime(
             Choice choice, int eraseWithinHours, int uploadMinutes, int promisedHours, int compactionsMax) {
-        int count = DELETIONS + 100;
+        int count = 20;
         begin(choice, eraseWithinHours * HOUR_MS, count);
         uploadMs = uploadMinutes * MINUTE_MS;
         long before = entriesWritten();
         for (int i = 0; i < DELETIONS; i++) {
+            streams.addAll(scene.create(1));
             delete();
             run(DAY_MS / DELETIONS);
         }
         assertTrue(compactions <= compactionsMax, compactions + " compactions");
-        // A deletion writes two entries, and a compaction one for each stream.
-        assertTrue(entriesWritten() - before <= 2L * DELETIONS + (long) compactionsMax * count);
+        // A creation writes one entry and a deletion two. A compaction writes one for each stream, and a mark.
+        assertTrue(entriesWritten() - before <= 3L * DELETIONS + compactionsMax * (count + 1L));
         assertErasedWithin(promisedHours * HOUR_MS);
         scene.check();
     }
