@@ -91,6 +91,7 @@ public final class Compare {
             case "many" -> finish(new ManyRun(options).run("## Very many streams\n\n" + head));
             case "collections" -> finish("## Collections\n\n" + head + "\n" + new CollectionRun(options).run());
             case "sweep" -> finish("## Erasing in a large file\n\n" + head + "\n" + new SweepRun(options).run());
+            case "finished" -> finish("## Finished streams\n\n" + head + "\n" + new FinishedRun(options).run());
             case "fleet" -> fleet(head);
             case "quiet" -> {
                 for (String row : options.rows()) {

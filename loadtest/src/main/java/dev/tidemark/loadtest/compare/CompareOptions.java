@@ -195,6 +195,7 @@ record CompareOptions(
               --protocol             the Durable Streams protocol beside its server for Node: appends, catch-up reads, SSE; --seconds is 2
               --many                 young streams: new ones a second beside folders, NATS and Durable Streams, the costs of --streams 1000000
                                      idle ones; --seconds is 2, --payloads flights
+              --finished             --streams 1000000 finished ones: starts, and the bytes that deletions cause; --payloads is flights
               --passing              young streams that come and go for --sustained 300 seconds: heap, disk, tier and Redis; --payloads is flights
               --many-cluster         young streams: the pause after the kill of a node with 100 and with --streams 100000, with and without
                                      the tier, and the requests to S3 of a tenth as many slow streams in --sustained 120 seconds, beside --old
@@ -227,6 +228,9 @@ record CompareOptions(
         }
         if (List.of(arguments).contains("--many-cluster")) {
             values.putAll(Map.of("streams", "100000", "sustained", "120", "payloads", "flights"));
+        }
+        if (List.of(arguments).contains("--finished")) {
+            values.putAll(Map.of("streams", "1000000", "payloads", "flights"));
         }
         if (List.of(arguments).contains("--quiet")) {
             values.putAll(Map.of("rounds", "1", "sustained", "30", "payloads", "quakes", "partitions", "4"));

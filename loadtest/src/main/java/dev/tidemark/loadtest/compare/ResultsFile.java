@@ -38,6 +38,7 @@ record ResultsFile(Path file) {
             "sweep",
             "protocol",
             "many",
+            "finished",
             "passing",
             "many-cluster");
 
