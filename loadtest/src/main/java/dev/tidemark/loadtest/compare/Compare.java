@@ -93,6 +93,7 @@ public final class Compare {
             case "sweep" -> finish("## Erasing in a large file\n\n" + head + "\n" + new SweepRun(options).run());
             case "finished" -> finish("## Finished streams\n\n" + head + "\n" + new FinishedRun(options).run());
             case "fleet" -> fleet(head);
+            case "aged" -> finish("## An aged fleet\n\n" + head + "\n" + new AgedRun(options).run());
             case "quiet" -> {
                 for (String row : options.rows()) {
                     finish("quiet: " + row, new QuietRun(options).run(row, head + "\n"));

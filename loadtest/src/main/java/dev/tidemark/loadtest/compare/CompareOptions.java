@@ -40,6 +40,7 @@ import java.util.stream.IntStream;
  * @param rows what {@code --clients} or {@code --quiet} measures
  * @param busy what else {@code --streams} measures
  * @param fleet what {@code --fleet} measures
+ * @param aged what {@code --aged} measures
  * @param sustainedSeconds length of the sustained run into the archive, or of a turn of Tidemark with busy streams
  * @param events how many events the archive holds at least when it is read
  * @param write whether to write them also of a part
@@ -67,6 +68,7 @@ record CompareOptions(
         List<String> rows,
         Busy busy,
         Fleet fleet,
+        Aged aged,
         int sustainedSeconds,
         int events,
         boolean write) {
@@ -94,6 +96,20 @@ record CompareOptions(
      */
     record Fleet(List<String> parts, int periodSeconds, String youngBytes) {
         static final List<String> PARTS = List.of("rate", "endure", "idle");
+    }
+
+    /** The fleet is measured at two ages: {@code youngDays} and {@code days}. */
+    record Aged(int devices, int youngDays, int days) {
+        private static final int DAYS_MAX = 10_000;
+
+        private static Aged of(Map<String, String> values) {
+            List<Integer> days = numbers(values, "days", DAYS_MAX);
+            if (days.size() != 2 || days.get(0) >= days.get(1) || days.get(1) < 10) {
+                throw new IllegalArgumentException("--days is '" + value(values, "days")
+                        + "'; allowed are two rising ages, the second at least 10, such as 60,365");
+            }
+            return new Aged(atLeastOne(values, "devices"), days.get(0), days.get(1));
+        }
     }
 
     private static Map<String, String> defaults() {
@@ -125,6 +141,8 @@ record CompareOptions(
         defaults.put("parts", String.join(",", Fleet.PARTS));
         defaults.put("period", "30");
         defaults.put("young-bytes", "4KiB");
+        defaults.put("devices", "60");
+        defaults.put("days", "60,365");
         defaults.put("sustained", "300");
         defaults.put("events", "10000000");
         return defaults;
@@ -181,6 +199,10 @@ record CompareOptions(
                                      idle: heap and CPU of a fifth of --streams, each with a folder and a group
                 --period 30          seconds between two events of a stream in endure
                 --young-bytes 4KiB   archive.young_bytes in endure
+              --aged                 files, disk, objects and the CPU time of a start by a fleet's age, beside NATS and --old
+                                     --payloads is quakes, and --streams 1000 are quiet. --quick has --devices 4 --days 10,60
+                --devices 60         each has 24 events a day
+                --days 60,365        the two ages
               --clients              ordinary calls in three languages, beside Redis's clients and those in the checkout of --old;
                                      --rounds is 2, --seconds 1, --jit 3
                 --rows java,js,python  languages, or rows such as java-send: one, callers, streams, tail, send, workers
@@ -243,6 +265,10 @@ record CompareOptions(
         if (List.of(arguments).contains("--builds") || List.of(arguments).contains("--access")) {
             values.put("jit", "30"); // because those runs look for small differences
         }
+        boolean aged = List.of(arguments).contains("--aged");
+        if (aged) {
+            values.put("payloads", "quakes");
+        }
         boolean busy = IntStream.range(0, arguments.length)
                 .anyMatch(i -> arguments[i].equals("--streams") && namesPart(arguments, i));
         if (busy) {
@@ -259,6 +285,7 @@ record CompareOptions(
             if (arguments[i].equals("--quick")) {
                 values.putAll(Map.of("rounds", "1", "seconds", "1", "warm-up", "1", "jit", "1"));
                 values.putAll(busy ? Map.of("sustained", "2", "events", "20000") : Map.of());
+                values.putAll(aged ? Map.of("devices", "4", "days", "10,60") : Map.of());
                 continue;
             }
             if (namesPart(arguments, i)) {
@@ -325,6 +352,7 @@ record CompareOptions(
                         words(values, "parts", Fleet.PARTS),
                         atLeastOne(values, "period"),
                         value(values, "young-bytes")),
+                Aged.of(values),
                 atLeastOne(values, "sustained"),
                 atLeastOne(values, "events"),
                 write);

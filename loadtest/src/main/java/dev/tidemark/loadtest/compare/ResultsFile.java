@@ -33,6 +33,7 @@ record ResultsFile(Path file) {
             "later",
             "clients",
             "fleet",
+            "aged",
             "quiet",
             "collections",
             "sweep",

@@ -4,6 +4,7 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.stream.Stream;
 
 /** Space that files take. */
 public final class Disk {
@@ -24,5 +25,12 @@ public final class Disk {
             }
         }
         return 0;
+    }
+
+    /** A directory, and all files and directories below it. Nothing may change them meanwhile. */
+    public static List<Path> inodes(Path directory) throws IOException {
+        try (Stream<Path> all = Files.walk(directory)) {
+            return all.toList();
+        }
     }
 }

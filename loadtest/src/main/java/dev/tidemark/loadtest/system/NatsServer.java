@@ -53,11 +53,17 @@ public final class NatsServer implements AutoCloseable {
 
     /** Stops it, and starts another one on the same data. */
     public NatsServer restart(boolean forced) throws IOException, InterruptedException {
-        process.closeAndKeepDirectory();
+        stop();
         return startIn(process.directory(), forced);
     }
 
-    private static NatsServer startIn(Path directory, boolean forced) throws IOException, InterruptedException {
+    /** Stops it in order. Its directory stays until this JVM ends. */
+    public void stop() {
+        process.closeAndKeepDirectory();
+    }
+
+    /** Starts it on a directory that is removed at the end, whatever is in it already. */
+    public static NatsServer startIn(Path directory, boolean forced) throws IOException, InterruptedException {
         int port = ServerProcess.freePort();
         int webSocketPort = ServerProcess.freePort();
         Path settings = Files.write(directory.resolve("nats.conf"), settings(directory, port, webSocketPort, forced));

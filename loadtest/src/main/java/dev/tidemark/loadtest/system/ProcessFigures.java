@@ -51,6 +51,18 @@ public final class ProcessFigures {
         return cpuSeconds(Files.readString(Path.of("/proc", String.valueOf(pid), "stat")));
     }
 
+    /** CPU time of the present threads of a process, in seconds. It is exact, where {@link #cpuSeconds} has steps of 10 ms. */
+    public static double threadSeconds(long pid) throws IOException {
+        long ns = 0;
+        try (Stream<Path> threads = Files.list(Path.of("/proc", String.valueOf(pid), "task"))) {
+            for (Path thread : threads.toList()) {
+                ns += Long.parseLong(
+                        Files.readString(thread.resolve("schedstat")).split(" ", 2)[0]);
+            }
+        }
+        return ns / 1e9;
+    }
+
     /** CPU time that the present compiler threads of a JVM have used, in seconds. */
     static double compilerSeconds(long pid) throws IOException {
         double seconds = 0;

@@ -163,6 +163,11 @@ public final class Tidemark implements AutoCloseable {
                 + ProcessFigures.cpuSecondsWithChildren(redisPid());
     }
 
+    /** CPU time of the JIT compilers since the start, in seconds. */
+    public double compilerSeconds() throws IOException {
+        return ProcessFigures.compilerSeconds(pid());
+    }
+
     /** Waits until the server and its Redis use less than a tenth of a core, at most for a minute. */
     public void awaitRest() throws IOException, InterruptedException {
         double before = -1;
