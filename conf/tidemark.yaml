@@ -159,6 +159,11 @@ archive:
   # auto (64KiB from 1000 streams on), none, 1KiB to 256KiB, or default: auto for new data, none for data of an earlier release.
   # Always none with blocks: false. Under auto, deletions cause about 30 copies of the queue a day; with a size, 2 (see erase_within).
   young_bytes: default
+  # A slow stream's newest file takes later days too, up to this size, and up to a tenth of the stream's limits of age and size.
+  # Versions that don't know such files refuse the data directory once it has one.
+  # 1KiB to 16MiB, none (a file for each day), or default: 4MiB for new data, none for data of an earlier release.
+  # Always none with blocks: false.
+  file_bytes: default
 
 memory:
   # Memory for the newest events of all streams: a share of the JVM's maximum heap (1% to 75%), or a size
@@ -285,7 +290,7 @@ streams:
     live_max_events: 100000
     live_max_age: 1h
     live_max_bytes: none
-    # Retention of the history; none: for ever. The oldest files are deleted, one for each day or hour (see roll).
+    # Retention of the history; none: for ever. The oldest files are deleted, see roll and archive.file_bytes.
     # The newest file always stays. See docs/retention.md.
     archive_max_age: none
     archive_max_bytes: none
@@ -303,7 +308,7 @@ streams:
     # Newest events of each stripe that stay in memory for tails. A longer tail also reads the live log and the archive.
     # auto: as many as readers ask for, up to 65536 (docs/memory.md).
     tail_capacity: auto
-    # Fixed when the stream is created: number of stripes (1 to 64, written in parallel), and how often a new archive file begins (daily or hourly).
+    # Fixed when the stream is created: number of stripes (1 to 64, written in parallel), and how often a new archive file may begin (daily or hourly).
     # In a cluster, a stream can be created with spread instead of stripes. That has no default.
     stripes: 1
     roll: daily

@@ -60,14 +60,13 @@ public final class Archive implements AutoCloseable {
     private final HeadBudget heads;
     /** Result of the last look at each folder, also of an idle stream. */
     private final Map<StreamId, QuickCheck.Look> looks = new ConcurrentHashMap<>();
-    /** Bytes of the files in each folder at that look. */
-    private final Map<StreamId, Long> bytesSeen = new ConcurrentHashMap<>();
     /** Keeps a look and a removal of one folder apart. Otherwise the look would report the removed files as missing, for good. */
     private final List<JobLock> folderLocks =
             Stream.generate(JobLock::new).limit(64).toList();
 
     private volatile boolean ended;
     private volatile BooleanSupplier mayWriteBlocks = () -> false;
+    private volatile LongFiles longFiles = LongFiles.NONE;
 
     /** Archives that take the time from the machine. */
     public Archive(Path root, Limits limits) {
@@ -159,6 +158,15 @@ public final class Archive implements AutoCloseable {
         return mayWriteBlocks.getAsBoolean();
     }
 
+    /** Lets roll files go on over several days from now on. */
+    public void use(LongFiles allowed) {
+        longFiles = allowed;
+    }
+
+    public LongFiles longFiles() {
+        return longFiles;
+    }
+
     /** The size of the queue library's mappings. */
     public int blockBytes() {
         return blockBytes;
@@ -200,9 +208,6 @@ public final class Archive implements AutoCloseable {
             QuickCheck.Look now = stream.look(before);
             looks.put(record.id(), now);
             hasChanged = !now.equals(before);
-            if (now.changed() != before.changed() && stream.bytes() == 0) {
-                bytesSeen.put(record.id(), Disk.bytesIn(folderOf(root, record.id())));
-            }
         } finally {
             lock.unlock();
         }
@@ -230,7 +235,9 @@ public final class Archive implements AutoCloseable {
     public long bytes(StreamId id) {
         StreamArchive stream = streams.get(id);
         long written = stream == null ? 0 : stream.bytes();
-        return written > 0 ? written : bytesSeen.getOrDefault(id, 0L);
+        return written > 0
+                ? written
+                : looks.getOrDefault(id, QuickCheck.Look.NONE).bytes();
     }
 
     /**
@@ -357,7 +364,6 @@ public final class Archive implements AutoCloseable {
         streams.remove(id);
         troubles.forget(id);
         looks.remove(id);
-        bytesSeen.remove(id);
     }
 
     /** Notes that a stream's files are in use, and closes files of other streams if too many are open. */

@@ -9,6 +9,7 @@ import dev.tidemark.event.id.Position;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Writes one stream's archive. Only the fold/trim cycle has one, and calls it from one thread at a time. Every call blocks. After any
@@ -70,7 +71,7 @@ public interface ArchiveAppender extends ArchiveReader {
      * Writes a slice of events: in blocks or as one excerpt each, in order, all above what was appended before. Nothing is forced yet.
      *
      * @throws ArchiveException {@link ArchiveException.Kind#SLICE_REFUSED} before anything is written if the ids don't rise, or the
-     *     slice reaches over the border of a roll file (see {@link #sliceEnd})
+     *     slice reaches over the end of its day or hour (see {@link #sliceEnd})
      */
     void append(List<Slice> slices);
 
@@ -149,7 +150,7 @@ public interface ArchiveAppender extends ArchiveReader {
     /** Makes {@code watermark} the one that readers see. Everything appended up to there must be forced. */
     void publish(Position watermark);
 
-    /** Last position that may be in the same slice as {@code first}: slices never span a roll file. */
+    /** Last position that may be in the same slice as {@code first}: a slice ends with its day or hour. */
     Position sliceEnd(Position first);
 
     /**
@@ -164,6 +165,11 @@ public interface ArchiveAppender extends ArchiveReader {
      * @throws ArchiveException if files were lost that must be folded again first, or if a file can't be removed
      */
     Position prune(Position olderThan, long bytesMax, long keptMs, Position through);
+
+    /** The oldest file if it is long; else null. */
+    default LongFiles.@Nullable Extent oldestLongFile() {
+        return null;
+    }
 
     /** The damaged places of the newest file that reads have met, in rising order; none unless one is new since the last call. */
     default List<Gap> takeHoles() {

@@ -86,6 +86,9 @@ public final class ArchiveCopy {
         }
     }
 
+    /** Distance at which the last waypoint is looked for first; see {@link Excerpt#span}. */
+    private static final long NEAR_WAYPOINT = 256;
+
     private final Source archive;
     private final ExcerptCodec codec = new ExcerptCodec();
     private Position last;
@@ -247,15 +250,23 @@ public final class ArchiveCopy {
 
     /** The totals before a place: those of the last waypoint, and the excerpts behind that. */
     private static ArchiveTotals totalsBefore(ReaderLease lease, ExcerptAddress place) {
-        ArchiveTotals before = new ArchiveTotals();
         // The first excerpt of a file is a waypoint, which tells about everything before that file.
         long end = Math.max(1, place.index());
-        for (long i = lease.reader().back(place.cycle(), end, Recovery.WINDOW); i < end; i++) {
-            if (lease.reader().read(place.cycle(), i) == Found.EXCERPT) {
-                before.read(lease.reader().excerpt(), lease.reader().end());
+        // In a long file each day has a waypoint, so a short way back is mostly enough.
+        for (long distance = NEAR_WAYPOINT; ; distance = Recovery.WINDOW) {
+            ArchiveTotals before = new ArchiveTotals();
+            long start = lease.reader().back(place.cycle(), end, distance);
+            boolean isKnown = start == 0 || distance == Recovery.WINDOW;
+            for (long i = start; i < end; i++) {
+                if (lease.reader().read(place.cycle(), i) == Found.EXCERPT) {
+                    before.read(lease.reader().excerpt(), lease.reader().end());
+                    isKnown |= lease.reader().excerpt().isWaypoint();
+                }
+            }
+            if (isKnown) {
+                return before;
             }
         }
-        return before;
     }
 
     /** Everything that is remembered of producers at the end of the copy; without excerpts if there never was a producer. */

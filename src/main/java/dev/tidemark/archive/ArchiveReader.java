@@ -4,6 +4,7 @@ import dev.tidemark.event.Erasure;
 import dev.tidemark.event.filter.Sieve;
 import dev.tidemark.event.id.Gap;
 import dev.tidemark.event.id.Position;
+import dev.tidemark.event.settings.FileBounds;
 import java.util.List;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -47,8 +48,13 @@ public interface ArchiveReader {
     /** The part of {@link #bytes} that is in the newest file, which is never pruned. */
     long newestFileBytes();
 
-    /** Bytes of all files up to their last events. Files have small holes, so they take a little less on disk. */
+    /** Bytes that the archive takes on disk. */
     long bytes();
+
+    /** The bounds of the files that are written now. */
+    default FileBounds fileBounds() {
+        return FileBounds.DAILY;
+    }
 
     /** The counts up to W. Call {@link #open} first. */
     ArchiveCount count();

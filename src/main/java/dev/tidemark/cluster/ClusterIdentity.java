@@ -26,8 +26,8 @@ public final class ClusterIdentity {
 
     private final ObjectStore store;
     private final Map<String, Claim> claims = new HashMap<>();
-    /** True if a claim tells that the cluster began with a release that knows format 8. */
-    private boolean beganNew;
+    /** The highest {@code began_with} of the claims. Releases before format 8 wrote none. */
+    private int claimedBegin = 1;
 
     private final Claim node;
 
@@ -106,7 +106,7 @@ public final class ClusterIdentity {
             } else {
                 JsonObject json = Buffer.buffer(store.get(object.name(), 0, Math.toIntExact(object.bytes())))
                         .toJsonObject();
-                beganNew |= json.getInteger("began_with", 0) >= StoredFormat.PIECES;
+                claimedBegin = Math.max(claimedBegin, json.getInteger("began_with", 1));
                 claims.put(
                         object.name(),
                         new Claim(
@@ -131,9 +131,10 @@ public final class ClusterIdentity {
         }
     }
 
-    /** True if no earlier release has written the cluster's data. */
-    public boolean isNew() {
-        return beganNew || (claims.isEmpty() && (!hasNote || isRestored));
+    /** A format that each release that has written the cluster's data knows. The features up to that format are on by default. */
+    public int beganWith() {
+        boolean isNew = claims.isEmpty() && (!hasNote || isRestored);
+        return isNew ? StoredFormat.LONG_FILES : claimedBegin;
     }
 
     /** Stores the node's claim unless it is there, and returns the id for Redis. A new Redis ends the claims of the old one. */
@@ -141,8 +142,8 @@ public final class ClusterIdentity {
         String ours = id.isEmpty() ? UUID.randomUUID().toString() : id;
         if (!claims.containsValue(new Claim(ours, node.name, node.shards, node.redis))) {
             JsonObject json = JsonObject.of("id", ours, "name", node.name, "shards", node.shards, "redis", node.redis);
-            if (isNew()) {
-                json.put("began_with", StoredFormat.PIECES);
+            if (beganWith() > 1) {
+                json.put("began_with", beganWith());
             }
             store.putText(FOLDER + UUID.randomUUID() + ".json", json + "\n", data.resolve("cluster.part"));
         }

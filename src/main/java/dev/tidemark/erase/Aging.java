@@ -18,13 +18,16 @@ import java.util.function.Function;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Erases by {@code event_max_age} in the streams that are awake. An idle one wakes when its oldest event is due. */
+/** Erases by {@code event_max_age}, and by a {@link LateLimit}, in the streams that are awake. An idle one wakes when its oldest event is due. */
 public final class Aging {
     private static final Logger LOG = LoggerFactory.getLogger(Aging.class);
     private final ErasePorts ports;
     private final Hiding hiding;
     /** Each with the time before which it had no event at the last look. Guarded by itself. */
     private final Map<KeeperStream, Long> watched = new LinkedHashMap<>();
+
+    /** The late limits whose events aren't erased yet. */
+    private final Map<KeeperStream, LateLimit> overdue = Collections.synchronizedMap(new WeakHashMap<>());
 
     /** The horizon that each member has reported to its head, or is reporting. */
     private final Map<KeeperStream, Position> reported = Collections.synchronizedMap(new WeakHashMap<>());
@@ -51,8 +54,20 @@ public final class Aging {
         }
     }
 
-    private static boolean isOfInterest(KeeperStream stream) {
-        return (stream.settings().erasesByAge() || lacksNext(stream)) && !stream.isIdle() && !stream.isDeleted();
+    /** Erases the events of a {@link LateLimit} with the next beat. Any thread. */
+    public void erase(KeeperStream stream, LateLimit late) {
+        if (late.through().equals(Position.ZERO)) {
+            overdue.remove(stream);
+        } else {
+            overdue.put(stream, late);
+            changed(stream);
+        }
+    }
+
+    private boolean isOfInterest(KeeperStream stream) {
+        return (stream.settings().erasesByAge() || lacksNext(stream) || overdue.containsKey(stream))
+                && !stream.isIdle()
+                && !stream.isDeleted();
     }
 
     private static boolean lacksNext(KeeperStream stream) {
@@ -93,6 +108,18 @@ public final class Aging {
     }
 
     private Future<?> look(KeeperStream stream, long nowMs) {
+        LateLimit late = overdue.get(stream);
+        if (late != null) {
+            // The limit may have been raised since.
+            boolean holds = late.through().ms() < nowMs - stream.settings().archiveMaxAgeMs();
+            return (holds
+                            ? stream.open().compose(opened -> hiding.raiseHorizon(stream.id(), late.through()))
+                            : Future.<Void>succeededFuture())
+                    .onSuccess(erased -> {
+                        overdue.remove(stream, late);
+                        changed(stream);
+                    });
+        }
         if (lacksNext(stream)
                 && ports.reads().watermark(stream).isAfter(stream.erasure().through())) {
             return hiding.learnNext(stream).onSuccess(learnt -> changed(stream));

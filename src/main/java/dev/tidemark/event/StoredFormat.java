@@ -61,6 +61,12 @@ public final class StoredFormat {
     /** The format that brought the copies of a shard's reservation of ids in the tier. */
     public static final int TERMS = 11;
 
+    /** The format that brought roll files of several days. It concerns only a data directory: copies hold events, not files. */
+    public static final int LONG_FILES = 11;
+
+    /** The newest format that a stream's record or events can need. */
+    public static final int STREAMS = 10;
+
     private StoredFormat() {}
 
     /** The newest format that this version reads. It rises with each number that is given above. */

@@ -8,6 +8,7 @@ import dev.tidemark.event.id.Position;
 import dev.tidemark.event.id.Problem;
 import dev.tidemark.event.id.StreamId;
 import dev.tidemark.event.id.StreamName;
+import dev.tidemark.event.settings.FileBounds;
 import dev.tidemark.event.settings.StreamSettings;
 import dev.tidemark.event.settings.Units;
 import dev.tidemark.keeper.Idling.State;
@@ -60,6 +61,9 @@ public final class IdleStreams {
         }
     }
 
+    /** Time after which a stream that rests with too many bytes is looked at again. */
+    private static final long TOO_LARGE_AGAIN_MS = 6 * 3_600_000;
+
     private final StreamDirectory directory;
     private final YoungStreams young;
     private final Keys keys;
@@ -68,6 +72,7 @@ public final class IdleStreams {
     private final ReferenceQueue<KeeperStream> cleared = new ReferenceQueue<>();
     private final List<Consumer<KeeperStream>> watchers = new CopyOnWriteArrayList<>();
     private volatile long onDiskMsMax = Units.NONE;
+    private volatile long fileBytes;
 
     /** Gives a directory its idle streams. At first these are all young ones. */
     public static IdleStreams of(StreamDirectory directory, YoungStreams young, Keys keys, IdReservation ids) {
@@ -101,6 +106,11 @@ public final class IdleStreams {
     /** Sets the age at which files leave the disk, and stay in the tier. */
     public void leaveDiskAfter(long ageMs) {
         onDiskMsMax = ageMs;
+    }
+
+    /** Sets {@code archive.file_bytes}, by which the files of streams end. */
+    public void haveLongFiles(long bytes) {
+        fileBytes = bytes;
     }
 
     /** Tells of each young stream that is created, wakes or becomes idle from now on. The calls come on any thread. */
@@ -350,18 +360,35 @@ public final class IdleStreams {
         long endsMs = Math.min(
                 Lifetimes.after(Math.max(stored.record().lifeFromMs(), lastMs), settings.expireAfterMs()),
                 Lifetimes.after(Math.max(stored.record().idleFromMs(), lastMs), idleMs));
+        FileBounds bounds = FileBounds.of(fileBytes, stored.record().id(), settings);
         long dueMs = Math.min(
                 Math.min(settings.expireAtMs(), endsMs),
                 Math.min(
-                        Lifetimes.after(stored.oldestEndsMs(), settings.archiveMaxAgeMs()),
+                        Lifetimes.after(oldestEndsMs(stored, bounds), settings.archiveMaxAgeMs()),
                         Lifetimes.after(
                                 stored.oldestOnDiskEndsMs(),
                                 stored.record().id().name().isJournal() ? Units.NONE : onDiskMsMax)));
         dueMs = Math.min(dueMs, agesAtMs(stored, settings));
         boolean isTooLarge = stored.oldestEndsMs() != Long.MAX_VALUE && stored.bytes() > settings.ownArchiveMaxBytes();
-        if (dueMs != Long.MAX_VALUE || isTooLarge) {
-            young.dueAt(stored.record().id().name(), isTooLarge ? 0 : dueMs);
+        if (isTooLarge) {
+            // A long file may have to stay in spite of the limit. Retention has just seen a stream that goes to rest.
+            boolean mayWait = bounds.allowsLongFiles() && !newest.equals(Position.ZERO);
+            dueMs = Math.min(dueMs, mayWait ? directory.clock.wallMs() + TOO_LARGE_AGAIN_MS : 0);
         }
+        if (dueMs != Long.MAX_VALUE) {
+            young.dueAt(stored.record().id().name(), dueMs);
+        }
+    }
+
+    /** The end of the oldest span with events that aren't erased; {@link Long#MAX_VALUE} if that is the newest span, which stays. */
+    private static long oldestEndsMs(YoungStreams.Young stored, FileBounds bounds) {
+        Position next = stored.record().erasure().horizon().next();
+        if (stored.oldestEndsMs() == Long.MAX_VALUE
+                || (!bounds.allowsLongFiles() && next.ms() < stored.oldestEndsMs())) {
+            return stored.oldestEndsMs();
+        }
+        long endMs = bounds.spanEndMs(Math.max(stored.oldestEndsMs() - 1, next.ms()));
+        return endMs > stored.last().ms() ? Long.MAX_VALUE : endMs;
     }
 
     private static long agesAtMs(YoungStreams.Young stored, StreamSettings settings) {

@@ -70,7 +70,7 @@ public final class StreamDirectory implements Streams {
     private final boolean autoCreate;
     final StreamCount count;
     final PrefixCounts listed = new PrefixCounts(this);
-    private final Clock clock;
+    final Clock clock;
     final CallerContext callers;
     final AwakeStreams awake = new AwakeStreams();
     /** Null unless the shard has young streams. Set before anybody uses this directory. */

@@ -14,6 +14,7 @@ import java.util.Collection;
 import java.util.Deque;
 import java.util.HashMap;
 import java.util.Map;
+import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -34,6 +35,7 @@ final class PruneRound {
     private final Folds folds;
     private final Clock clock;
     private final TierRules tier;
+    private final Function<LiveStream, Future<Long>> overdue;
     private final Map<StreamId, Look> looks = new HashMap<>();
     private int rounds;
     private boolean running;
@@ -51,8 +53,12 @@ final class PruneRound {
             Position cut,
             long nextMs) {}
 
-    /** @param folds completes futures on the round's own thread */
-    PruneRound(Folds folds, TierRules tier, Clock clock) {
+    /**
+     * @param folds completes futures on the round's own thread
+     * @param overdue the same; see {@link RetentionVerticle}
+     */
+    PruneRound(Folds folds, TierRules tier, Function<LiveStream, Future<Long>> overdue, Clock clock) {
+        this.overdue = overdue;
         this.folds = folds;
         this.tier = tier;
         this.clock = clock;
@@ -119,17 +125,20 @@ final class PruneRound {
         long ageMs = Math.min(settings.archiveMaxAgeMs(), tier.localMaxAgeMs(stream));
         Position prunable = prunable(stream);
         Future<Position> pruned = folds.prune(stream, Position.max(expired, copied), settings.ownArchiveMaxBytes());
-        pruned.onComplete(ended -> {
-            long nextMs = Long.MAX_VALUE;
+        Future<Long> erased = pruned.compose(oldest -> settings.archiveMaxAgeMs() == Units.NONE
+                ? Future.succeededFuture(Long.MAX_VALUE)
+                : overdue.apply(stream));
+        erased.onComplete(ended -> {
+            long nextMs = ended.succeeded() ? ended.result() : Long.MAX_VALUE;
             if (ended.failed()) {
                 LOG.warn(
                         "the archive of {} can't be pruned now: {}",
                         stream.id(),
                         ended.cause().getMessage());
                 nextMs = clock.wallMs() + RETRY_MS;
-            } else if (ageMs != Units.NONE && !ended.result().equals(Position.MAX)) {
+            } else if (ageMs != Units.NONE && !pruned.result().equals(Position.MAX)) {
                 // A file that is old enough already waits for the tier.
-                nextMs = Math.max(ended.result().ms() + ageMs + 1, clock.wallMs() + RETRY_MS);
+                nextMs = Math.min(nextMs, Math.max(pruned.result().ms() + ageMs + 1, clock.wallMs() + RETRY_MS));
             }
             looks.put(stream.id(), new Look(stream, settings, watermark, prunable, cut, nextMs));
             next(due);

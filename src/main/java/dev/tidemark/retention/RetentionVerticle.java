@@ -16,6 +16,7 @@ import io.vertx.core.VerticleBase;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.BooleanSupplier;
+import java.util.function.Function;
 import java.util.function.Supplier;
 
 /**
@@ -58,6 +59,7 @@ public final class RetentionVerticle extends VerticleBase implements FoldRequest
 
     /**
      * @param pressure decides, together with the windows, which events stay in live logs
+     * @param overdue erases the events that a long file keeps beyond {@code archive_max_age}, and gives the time at which more are due
      * @param endangered true while events that aren't folded could be lost with a single machine; then they are folded at once
      * @param redisMemory asks Redis how full it is; completes on the caller's context
      * @param visitsMax most unchanged streams in a round of pruning, or of making room in Redis
@@ -67,6 +69,7 @@ public final class RetentionVerticle extends VerticleBase implements FoldRequest
             Folds folds,
             MemoryPressure pressure,
             TierRules tier,
+            Function<LiveStream, Future<Long>> overdue,
             BooleanSupplier endangered,
             Supplier<Future<MemoryPressure.Usage>> redisMemory,
             Clock clock,
@@ -90,7 +93,7 @@ public final class RetentionVerticle extends VerticleBase implements FoldRequest
                 foldsAtOnce,
                 () -> streams.view().size());
         this.round = new RetentionRound(folds, beat, clock);
-        this.prunes = new PruneRound(folds, tier, clock);
+        this.prunes = new PruneRound(folds, tier, overdue, clock);
     }
 
     @Override

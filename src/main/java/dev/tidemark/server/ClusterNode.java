@@ -152,7 +152,7 @@ public final class ClusterNode {
                 machine,
                 data,
                 configuration.get(ConfigurationKey.CLUSTER_SHARDS),
-                new NodeShards(vertx, configuration, clock, admission::isNewCluster, scale),
+                new NodeShards(vertx, configuration, clock, admission::beganWith, scale),
                 format);
         callers = CallerContext.of(vertx);
         readPools = ReadPools.open(machine);

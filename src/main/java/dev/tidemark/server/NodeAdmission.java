@@ -25,7 +25,7 @@ final class NodeAdmission {
     private final Machine machine;
     private final Configuration configuration;
     private final StartSteps steps;
-    private volatile boolean isNewCluster;
+    private volatile int beganWith = 1;
 
     NodeAdmission(Machine machine, Configuration configuration, StartSteps steps) {
         this.machine = machine;
@@ -33,9 +33,9 @@ final class NodeAdmission {
         this.steps = steps;
     }
 
-    /** See {@link ClusterIdentity#isNew}; known once the node is admitted. */
-    boolean isNewCluster() {
-        return isNewCluster;
+    /** See {@link ClusterIdentity#beganWith}; known once the node is admitted. */
+    int beganWith() {
+        return beganWith;
     }
 
     /** Fails with the setting that doesn't fit. */
@@ -98,7 +98,7 @@ final class NodeAdmission {
                                 configuration.get(ConfigurationKey.DATA))),
                         ours,
                         configuration.start().takePrefix())))
-                .onSuccess(admitted -> isNewCluster = admitted.isNew())
+                .onSuccess(admitted -> beganWith = admitted.beganWith())
                 .compose(admitted -> agreed.get().map(admitted))
                 .compose(admitted -> inTier(() -> admitted.store(configuration.get(ConfigurationKey.DATA))))
                 .compose(table::identify);

@@ -3,6 +3,7 @@ package dev.tidemark.server;
 import dev.tidemark.backend.Health;
 import dev.tidemark.cluster.HostedShard;
 import dev.tidemark.cluster.LocalShards;
+import dev.tidemark.event.StoredFormat;
 import dev.tidemark.runtime.Clock;
 import dev.tidemark.server.config.Configuration;
 import dev.tidemark.server.config.ConfigurationKey;
@@ -12,24 +13,20 @@ import dev.tidemark.shard.ShardFigures;
 import dev.tidemark.shard.ShardOptions;
 import io.vertx.core.Vertx;
 import java.util.List;
-import java.util.function.BooleanSupplier;
+import java.util.function.IntSupplier;
 import java.util.function.UnaryOperator;
 
 /** Gives the shards of a node their options and their health checks. */
 record NodeShards(
-        Vertx vertx,
-        Configuration configuration,
-        Clock clock,
-        BooleanSupplier isNewCluster,
-        UnaryOperator<ShardOptions> scale)
+        Vertx vertx, Configuration configuration, Clock clock, IntSupplier beganWith, UnaryOperator<ShardOptions> scale)
         implements LocalShards.Settings {
     NodeShards(Vertx vertx, Configuration configuration, Clock clock) {
-        this(vertx, configuration, clock, () -> false, UnaryOperator.identity());
+        this(vertx, configuration, clock, () -> 1, UnaryOperator.identity());
     }
 
     @Override
     public ShardOptions options(int shard, long epoch) {
-        return scale.apply(new ShardSettings(configuration, isNewCluster.getAsBoolean()).ofNode(shard, epoch));
+        return scale.apply(new ShardSettings(configuration, beganWith.getAsInt()).ofNode(shard, epoch));
     }
 
     /** The node itself tells of the process, and of tokens and certificates. */
@@ -37,8 +34,8 @@ record NodeShards(
     public Health health(HostedShard started) {
         ShardFigures figures = started.shard().figures();
         // A shard of an older cluster keeps the queue that it has begun.
-        boolean isOlderData =
-                !isNewCluster.getAsBoolean() && figures.sharedBytes().getAsLong() == 0;
+        boolean isOlderData = beganWith.getAsInt() < StoredFormat.PIECES
+                && figures.sharedBytes().getAsLong() == 0;
         return new HealthChecks(
                 figures, configuration, scrape -> {}, List::of, isOlderData, clock, started::isStopping);
     }

@@ -4,6 +4,7 @@ import com.google.errorprone.annotations.CanIgnoreReturnValue;
 import dev.tidemark.archive.Archive;
 import dev.tidemark.archive.ArchiveException;
 import dev.tidemark.archive.ArchiveReader;
+import dev.tidemark.archive.LongFiles;
 import dev.tidemark.archive.StreamRecords;
 import dev.tidemark.archive.data.DataDirectory;
 import dev.tidemark.archive.data.Disk;
@@ -39,8 +40,8 @@ import java.util.stream.Stream;
  */
 public final class OfflineRestore {
     /** Everything that an interrupted restore leaves in the directory. */
-    private static final Set<String> LEFT_BEHIND =
-            Set.of("lock", "id", "archive", SharedFiles.NEW_DATA, DataDirectory.UNFINISHED_ARCHIVE);
+    private static final Set<String> LEFT_BEHIND = Set.of(
+            "lock", "id", "archive", SharedFiles.NEW_DATA, LongFiles.BY_DEFAULT, DataDirectory.UNFINISHED_ARCHIVE);
 
     /** Limits that every stored event keeps, whatever the server had. */
     private static final Limits LIMITS = new Limits(Limits.EVENT_BYTES_CEILING, 256 << 20, 100_000, 1 << 30);
@@ -66,7 +67,9 @@ public final class OfflineRestore {
         try (DataDirectory data = DataDirectory.open(directory)) {
             data.mark(FormatMark.of(backup));
             SharedFiles.markNew(data);
+            LongFiles.markNew(data);
             Restore restore = new Restore(backup, report, Clock.system(), progress);
+            restore.writeLongFilesIn(data);
             data.fillArchive(restore::run);
             return restore.leftOut();
         } catch (DataDirectory.Refused e) {

@@ -2,6 +2,7 @@ package dev.tidemark.shard;
 
 import dev.tidemark.adopt.sources.AdoptedSources;
 import dev.tidemark.archive.ArchiveAppender;
+import dev.tidemark.archive.LongFiles;
 import dev.tidemark.backend.Backend;
 import dev.tidemark.backend.Health;
 import dev.tidemark.catalog.Catalog;
@@ -13,12 +14,14 @@ import dev.tidemark.erase.EraseCalls;
 import dev.tidemark.erase.ErasePorts;
 import dev.tidemark.erase.Erasures;
 import dev.tidemark.erase.Hiding;
+import dev.tidemark.erase.LateLimit;
 import dev.tidemark.erase.Sweeper;
 import dev.tidemark.event.StoredFormat;
 import dev.tidemark.event.id.Position;
 import dev.tidemark.event.id.Problem;
 import dev.tidemark.event.id.StreamId;
 import dev.tidemark.event.id.StreamName;
+import dev.tidemark.event.settings.FileBounds;
 import dev.tidemark.group.Groups;
 import dev.tidemark.group.delivery.ShardGroups;
 import dev.tidemark.ingest.ManyAppends;
@@ -74,6 +77,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Consumer;
 import java.util.stream.Stream;
 
@@ -125,12 +129,17 @@ public final class Shard {
      * Starts the streams that a state has. The shard then answers requests, and {@link #beginWork} starts what it does by itself.
      */
     public static Future<Shard> start(Machine machine, ShardOptions options, ShardState state, StartSteps steps) {
+        AtomicLong fileBytes = new AtomicLong();
         return machine.vertx()
-                .executeBlocking(() -> new ShardIds(machine, state.found(), state, options.tier() != null, steps))
+                .executeBlocking(() -> {
+                    fileBytes.set(LongFiles.fileBytes(
+                            options.fileBytes(), state.found().data()));
+                    return new ShardIds(machine, state.found(), state, options.tier() != null, steps);
+                })
                 .compose(ShardIds::begin)
                 .compose(steps::unlessStopping)
                 .map(steps.next("starting the streams"))
-                .compose(ids -> new Shard(machine, options, state, ids, steps).deploy());
+                .compose(ids -> new Shard(machine, options.withFileBytes(fileBytes.get()), state, ids, steps).deploy());
     }
 
     private Shard(Machine machine, ShardOptions options, ShardState state, ShardIds ids, StartSteps steps) {
@@ -189,11 +198,13 @@ public final class Shard {
                 rules.perMinuteMax(),
                 clock,
                 callers);
+        found.archive().use(new LongFiles(found.data(), this::fileBounds));
         retention = new RetentionVerticle(
                 streams,
                 storage.folds(),
                 pressure,
                 storage.rules(),
+                this::eraseOverdue,
                 liveLog.replicas()::areMissing,
                 this::redisMemory,
                 clock,
@@ -232,6 +243,32 @@ public final class Shard {
                 () -> !steps.areStopping() && keepers.trouble().isEmpty(),
                 VertxLoops.of(loop),
                 clock);
+    }
+
+    private FileBounds fileBounds(StreamId id) {
+        KeeperStream stream = options.fileBytes() == 0 ? null : streams.find(id);
+        return stream == null ? FileBounds.DAILY : FileBounds.of(options.fileBytes(), id, stream.settings());
+    }
+
+    private Future<Long> eraseOverdue(LiveStream stream) {
+        if (interim().isPresent() || !found.archive().longFiles().mayExist()) {
+            return Future.succeededFuture(Long.MAX_VALUE);
+        }
+        return vertx.executeBlocking(() -> storage.archive(stream.id()).oldestLongFile(), false)
+                .map(file -> {
+                    LateLimit late = file == null
+                            ? LateLimit.NONE
+                            : LateLimit.of(
+                                    fileBounds(stream.id()),
+                                    Math.max(
+                                            file.firstDayMs(),
+                                            stream.erasure().horizon().next().ms()),
+                                    file.last().ms(),
+                                    stream.settings().archiveMaxAgeMs(),
+                                    clock.wallMs());
+                    Optional.ofNullable(streams.find(stream.id())).ifPresent(same -> aging.erase(same, late));
+                    return late.nextMs();
+                });
     }
 
     private StreamReads reads(ManagedLiveLog managed) {

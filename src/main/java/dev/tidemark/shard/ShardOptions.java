@@ -1,6 +1,7 @@
 package dev.tidemark.shard;
 
 import dev.tidemark.adopt.sources.AdoptedSources;
+import dev.tidemark.archive.LongFiles;
 import dev.tidemark.archive.shared.QueueOptions;
 import dev.tidemark.event.Limits;
 import dev.tidemark.event.settings.StreamRule;
@@ -16,6 +17,7 @@ import org.jspecify.annotations.Nullable;
  * The settings of one shard.
  *
  * @param data its data directory
+ * @param fileBytes {@code archive.file_bytes}; 0 for none. May be {@link LongFiles#DEFAULT} until the shard starts
  * @param tier null if there is none
  * @param keepers number of event loops for its stripes
  * @param foldMaxLagMs how soon an event is folded
@@ -31,6 +33,7 @@ public record ShardOptions(
         LiveLogParts.Options redis,
         BlockUse blocks,
         QueueOptions young,
+        long fileBytes,
         TierSync.@Nullable Options tier,
         AdoptedSources.Options adoption,
         int keepers,
@@ -40,6 +43,26 @@ public record ShardOptions(
         long eraseWithinMs,
         int shards,
         List<String> measured) {
+    ShardOptions withFileBytes(long bytes) {
+        return new ShardOptions(
+                data,
+                limits,
+                streams,
+                redis,
+                blocks,
+                young,
+                bytes,
+                tier,
+                adoption,
+                keepers,
+                keeperLimits,
+                foldMaxLagMs,
+                tailTimeoutMs,
+                eraseWithinMs,
+                shards,
+                measured);
+    }
+
     /**
      * The rules for streams.
      *

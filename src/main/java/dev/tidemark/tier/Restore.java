@@ -5,7 +5,9 @@ import dev.tidemark.archive.ArchiveCount;
 import dev.tidemark.archive.ArchiveException;
 import dev.tidemark.archive.ArchiveRebuild;
 import dev.tidemark.archive.CopiedPages;
+import dev.tidemark.archive.LongFiles;
 import dev.tidemark.archive.StreamRecords;
+import dev.tidemark.archive.data.DataDirectory;
 import dev.tidemark.archive.data.Disk;
 import dev.tidemark.catalog.RecordText;
 import dev.tidemark.catalog.StreamRecord;
@@ -13,6 +15,7 @@ import dev.tidemark.event.Limits;
 import dev.tidemark.event.id.Position;
 import dev.tidemark.event.id.StreamId;
 import dev.tidemark.event.id.StreamName;
+import dev.tidemark.event.settings.FileBounds;
 import dev.tidemark.event.settings.Membership;
 import dev.tidemark.event.settings.Setting;
 import dev.tidemark.event.settings.StreamSettings;
@@ -37,6 +40,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Consumer;
+import java.util.function.Function;
 import java.util.function.IntConsumer;
 import java.util.function.LongConsumer;
 import java.util.function.Supplier;
@@ -76,6 +80,8 @@ public final class Restore {
 
     /** The archives that {@link #open} has opened; null before that. */
     private @Nullable Archive opened;
+    /** Null if the archives get daily files. */
+    private @Nullable DataDirectory longFilesIn;
 
     /** The records that were read so far. An object never changes. */
     private final Map<ObjectStore.Stored, StreamRecord> stored = new ConcurrentHashMap<>();
@@ -294,6 +300,9 @@ public final class Restore {
             moved(() -> done + " of " + count + " streams are restored, " + (sum >> 20) + " MiB of events");
         };
         try (Archive archives = new Archive(root, LIMITS, foldMs::get)) {
+            if (longFilesIn != null) {
+                archives.use(new LongFiles(longFilesIn, defaultBounds(streams)));
+            }
             SideBySide.run(
                     store,
                     streams,
@@ -314,6 +323,21 @@ public final class Restore {
         }
         written.addAll(streams);
         return withoutJournals(all);
+    }
+
+    /** Lets the archives have long files of the default size. They must be those of that directory. */
+    public void writeLongFilesIn(DataDirectory data) {
+        longFilesIn = data;
+    }
+
+    private static Function<StreamId, FileBounds> defaultBounds(List<Backed> streams) {
+        Map<StreamId, StreamRecord> records = new HashMap<>();
+        streams.forEach(stream -> records.put(stream.record().id(), stream.record()));
+        return id -> FileBounds.of(
+                FileBounds.DEFAULT_BYTES,
+                id,
+                StreamSettings.DEFAULT.givingWayTo(
+                        Objects.requireNonNull(records.get(id)).settings()));
     }
 
     static int withoutJournals(List<Backed> streams) {

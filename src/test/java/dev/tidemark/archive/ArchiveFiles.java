@@ -37,6 +37,9 @@ public final class ArchiveFiles implements AutoCloseable {
     /** True if the archives write blocks from now on. */
     public volatile boolean blocks;
 
+    /** For the archives that are opened from now on. */
+    public volatile LongFiles longFiles = LongFiles.NONE;
+
     /** An archive as a new process opens it. */
     public StreamArchive open(Path root) {
         return open(root, Disk.REAL);
@@ -52,6 +55,7 @@ public final class ArchiveFiles implements AutoCloseable {
         }
         Archive archive = new Archive(root, Limits.DEFAULT, new OpenArchives(200), disk, wallMs::get);
         archive.writeBlocksWhen(() -> blocks);
+        archive.use(longFiles);
         archives.add(archive);
         return archive.stream(record);
     }

@@ -54,11 +54,15 @@ class PruneRoundTest {
             throw new UnsupportedOperationException();
         }
     };
+    private long overdueMs = Long.MAX_VALUE;
     private PruneRound round = round();
 
     private PruneRound round() {
         return new PruneRound(
-                folds, new TierRules(SafeMark.NOT_NEEDED, stream -> prunable, stream -> copied, localMaxAgeMs), clock);
+                folds,
+                new TierRules(SafeMark.NOT_NEEDED, stream -> prunable, stream -> copied, localMaxAgeMs),
+                stream -> Future.succeededFuture(overdueMs),
+                clock);
     }
 
     /** Rounds every five seconds for a while; gives what was pruned. */
@@ -89,6 +93,15 @@ class PruneRoundTest {
         assertEquals(1, rounds(2 * HOUR_MS, age).size());
         answer = Future.succeededFuture(Position.MAX);
         assertEquals(List.of(10 * HOUR_MS + " ms, any"), rounds(20 * HOUR_MS, age));
+    }
+
+    @Test
+    void anArchiveWithOneLongFileIsLookedAtWhenMoreOfItIsOverdue() {
+        Map<Setting, Long> age = Map.of(Setting.ARCHIVE_MAX_AGE, 10 * HOUR_MS);
+        overdueMs = clock.wallMs() + HOUR_MS;
+        assertEquals(1, rounds(HOUR_MS, age).size());
+        overdueMs = Long.MAX_VALUE;
+        assertEquals(1, rounds(20 * HOUR_MS, age).size());
     }
 
     @Test

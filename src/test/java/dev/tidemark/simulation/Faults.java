@@ -16,7 +16,7 @@ import java.util.Objects;
  * The faults of a run.
  *
  * <ul>
- * <li>The owner is killed, also within a write or a start; stops in order; hands over; is replaced while it lives; stays down for hours.
+ * <li>The owner is killed, also within a write or a start; stops in order; hands over; is replaced while it lives; stays down for hours or days.
  * <li>Its machine loses power, or its disk once the tier knows of the start. The newest entry of the shared queue is damaged, or its index lost.
  * <li>Redis is unreachable, slow or full; connections break, and their commands arrive late or never, also the ends of streams alone.
  * <li>Redis comes back whole, empty or older, while the owner runs or is down. An older one admits that it doesn't sync always.
@@ -348,7 +348,8 @@ final class Faults {
         if (dice.oneIn(6)) {
             site.killAll();
             world.note("hours pass");
-            world.time.run(2 * HOUR_MS + dice.nextInt((int) HOUR_MS));
+            long days = world.dice("days").oneOf(List.of(0, 1, 3));
+            world.time.run((24 * days + 2) * HOUR_MS + dice.nextInt((int) HOUR_MS));
         }
         damageQueue();
         world.trace(world.redis.packs.choose(dice));

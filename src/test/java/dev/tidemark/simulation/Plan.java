@@ -30,6 +30,8 @@ record Plan(
         boolean losesPower,
         Map<String, String> settings,
         List<StreamKind> streams) {
+    static final List<String> FILE_BYTES = List.of("default", "default", "4KiB", "32KiB", "none");
+
     enum Kind {
         SERVER,
         SERVER_WITH_TIER,
@@ -56,6 +58,7 @@ record Plan(
         Map<String, String> settings = new TreeMap<>();
         settings.put("redis.pack", world.planDice.oneIn(2) ? "on" : "off");
         settings.put("archive.young_bytes", !young ? "none" : world.planDice.oneIn(3) ? "auto" : "1KiB");
+        settings.put("archive.file_bytes", world.dice("long files").oneOf(FILE_BYTES));
         if (!world.planDice.oneIn(3)) {
             settings.put("streams.defaults.live_max_age", defaultLags ? "15s" : "2s");
         }
@@ -158,6 +161,7 @@ record Plan(
                         young.eraseWithinMs(),
                         smallMemory ? 4 << 10 : young.fileBytes(),
                         young.isOurs()),
+                real.fileBytes(),
                 real.tier(),
                 real.adoption(),
                 real.keepers(),
@@ -174,11 +178,12 @@ record Plan(
         return streams.size() != 3;
     }
 
-    /** Some runs change {@code archive.young_bytes} with each owner. */
+    /** Some runs change {@code archive.young_bytes} and {@code archive.file_bytes} with each owner. */
     Configuration configuration(World world, Path data) {
         Map<String, String> all = new TreeMap<>(settings);
         if (streams.size() == 6 && loss != Loss.QUEUE_END) {
             all.put("archive.young_bytes", world.planDice.oneOf(List.of("none", "auto", "1KiB")));
+            all.put("archive.file_bytes", world.dice("long files").oneOf(FILE_BYTES));
         }
         all.putAll(Map.of(
                 "data",

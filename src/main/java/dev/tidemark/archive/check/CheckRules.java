@@ -68,6 +68,7 @@ public final class CheckRules {
     private Start file = Start.unusable(0, false, "isn't there");
     private long firstUnproven = Long.MAX_VALUE;
     private boolean again;
+    /** True if no further event is reported for being later than the file's name. A long file has such events. */
     private boolean outOfRangeTold;
 
     CheckRules(ArchiveFolder folder, ProvenEnd proven, Consumer<Finding> findings) {
@@ -140,7 +141,8 @@ public final class CheckRules {
         hasBlocks |= forBlocks;
         file = start;
         again = before != RollFiles.NONE && before == start.content();
-        outOfRangeTold = start.cycle() != start.content();
+        outOfRangeTold =
+                start.cycle() != start.content() || (forBlocks && folder.rule().allowsLongFiles());
         firstUnproven = Long.MAX_VALUE;
         if (start.content() == newest && proven.by() != ProvenEnd.By.SERVER) {
             boolean marked = proven.cycle() == newest;

@@ -3,6 +3,7 @@ package dev.tidemark.archive.check;
 import dev.tidemark.archive.format.Excerpt;
 import dev.tidemark.archive.format.RollFileHeader;
 import dev.tidemark.archive.queue.ExcerptReader;
+import dev.tidemark.archive.queue.FrameRepair;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
@@ -151,7 +152,7 @@ final class RollFileScan implements AutoCloseable {
         }
         copy(at + 4, length, excerpt);
         boolean good = excerpt.check(length);
-        if (!good && !isFollowed(align(at + 4 + length))) {
+        if (!good && length != FrameRepair.FILLER_BYTES && !isFollowed(align(at + 4 + length))) {
             return breaks("its CRC is wrong, and nothing follows it");
         }
         at += 4 + length;
@@ -196,13 +197,17 @@ final class RollFileScan implements AutoCloseable {
         return peeked.check(length);
     }
 
-    /** True if the bytes there can follow an excerpt: another one, a page of the index, or the end. */
+    /** True if the bytes there can follow an excerpt: another one, a filler, a page of the index, or the end. */
     private boolean isFollowed(long there) throws IOException {
         if (there + 4 > size) {
             return there <= size;
         }
         int word = word(there);
-        return word == 0 || word == (NOT_COMPLETE | META_DATA) || header.isPage(there) || isGood(there);
+        return word == 0
+                || word == FrameRepair.FILLER_BYTES
+                || word == (NOT_COMPLETE | META_DATA)
+                || header.isPage(there)
+                || isGood(there);
     }
 
     private int word(long there) throws IOException {

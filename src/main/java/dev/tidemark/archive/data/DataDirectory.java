@@ -267,7 +267,7 @@ public final class DataDirectory implements AutoCloseable {
     }
 
     /** Keeps servers out that don't read a {@link dev.tidemark.event.StoredFormat}. Must have returned before anything is written in it. */
-    public void mark(int format) throws IOException {
+    public synchronized void mark(int format) throws IOException {
         IdFile present = IdFile.read(path.resolve(ID));
         if (present == null || present.format() < format) {
             new IdFile(id, format).write(path.resolve(ID));

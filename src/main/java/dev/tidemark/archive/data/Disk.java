@@ -3,7 +3,6 @@ package dev.tidemark.archive.data;
 import dev.tidemark.archive.ArchiveException;
 import dev.tidemark.runtime.BlockingCalls;
 import dev.tidemark.runtime.OperatingSystem;
-import java.io.File;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.channels.FileChannel;
@@ -115,13 +114,6 @@ public class Disk {
         } catch (UncheckedIOException e) {
             throw e.getCause();
         }
-    }
-
-    /** Bytes of the files in a directory; 0 if it can't be read. */
-    public static long bytesIn(Path directory) {
-        BlockingCalls.check();
-        File[] files = directory.toFile().listFiles();
-        return files == null ? 0 : Stream.of(files).mapToLong(File::length).sum();
     }
 
     /** Removes a file, or a directory with everything in it. No error if it is gone already. */

@@ -111,7 +111,7 @@ public final class ExcerptCodec {
     public static final int CRC_AT = 4;
     public static final int LENGTH_AT = 8;
     static final int STRIPE_AT = 12;
-    static final int KEY_AT = 16;
+    public static final int KEY_AT = 16;
     public static final int HEAD_BYTES = 32;
     public static final int MISSING_BYTES = 80;
     static final int WAYPOINT_BYTES = 60;

@@ -9,6 +9,7 @@ import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.util.Arrays;
 import java.util.HexFormat;
+import java.util.List;
 
 /**
  * The start of a roll file as the queue library writes it, with the file's index, read without the library. A file with another start must
@@ -47,6 +48,9 @@ public final class RollFileHeader {
     private static final int PAGES_AT = 0xf0;
     /** No excerpt begins below this position: the first level of the index and its first page come before. */
     private static final int EXCERPTS_FROM = PAGES_AT + 8 * PAGES_MAX + 8 * PLACES;
+
+    /** The place of the first excerpt. */
+    public static final int FIRST_EXCERPT_AT = EXCERPTS_FROM + 32;
 
     private static final int PAGE_NAME_BYTES = 4 + 7 + 1;
 
@@ -129,7 +133,41 @@ public final class RollFileHeader {
         }
     }
 
-    private Verdict verdict() throws IOException {
+    /**
+     * The bytes before the first excerpt, as the library writes them in a file for blocks.
+     *
+     * @param excerpts the place of each excerpt; not empty, and no more than one page of the index takes
+     */
+    public static ByteBuffer image(List<Integer> excerpts) {
+        int last = excerpts.size() - 1;
+        long lastPlace = excerpts.get(last);
+        int slots = last / SPACING_OF_BLOCKS + 1;
+        int page = PAGES_AT + 8 * PAGES_MAX;
+        ByteBuffer image = ByteBuffer.allocate(FIRST_EXCERPT_AT).order(ByteOrder.nativeOrder());
+        image.put(KNOWN).put(SPACING_AT, FOR_BLOCKS);
+        image.putLong(WRITE_POSITION_AT, lastPlace).putLong(WRITE_POSITION_AT + 8, lastPlace << 32 | last);
+        image.putLong(LAST_INDEX_AT, (long) slots * SPACING_OF_BLOCKS);
+        image.put(FIRST_LEVEL_HEAD).putLong(PAGES_MAX).putLong(1).putLong(page);
+        image.position(page).put(PADDED_PAGE_HEAD).putLong(PLACES).putLong(slots);
+        for (int slot = 0; slot < slots; slot++) {
+            image.putLong(excerpts.get(slot * SPACING_OF_BLOCKS));
+        }
+        return image.clear();
+    }
+
+    /** True if {@link #image} can describe so many excerpts. */
+    public static boolean fitsOnePage(long excerpts) {
+        return excerpts <= (long) PLACES * SPACING_OF_BLOCKS;
+    }
+
+    /** Number of excerpts, by the header; 0 if its two fields about the last one disagree. */
+    public long count() {
+        long last = lastPlace();
+        long placeAndNumber = start.limit() < WRITE_POSITION_END ? 0 : start.getLong(WRITE_POSITION_AT + 8);
+        return last >= FIRST_EXCERPT_AT && placeAndNumber >>> 32 == last ? (placeAndNumber & 0xffff_ffffL) + 1 : 0;
+    }
+
+    public Verdict verdict() throws IOException {
         if (start.limit() < LENGTH_MIN) {
             return Verdict.BAD;
         }

@@ -4,7 +4,7 @@ import dev.tidemark.event.id.Generation;
 import dev.tidemark.event.id.Position;
 
 /**
- * Decides which roll file takes an event. In managed streams, ids begin with the time, and a file has the ids of its day or hour. Ids of
+ * Decides which roll file takes an event. In managed streams, ids begin with the time, and a file has the ids of its day or hour, or a long file those of later days too. Ids of
  * adopted streams may be counters or lie in the year 2099, so the time of the fold decides there. In both, ids rise through all files, and
  * each file begins with the last id before it.
  *
@@ -20,7 +20,22 @@ public record RollRule(RollFiles files, boolean idsTellTime) {
         return files.cycleOf(idsTellTime ? id : new Position(Math.max(0, nowMs), 0));
     }
 
-    /** The last id that the file of a cycle may take. */
+    /** False if no file can have an event that is later than its name. */
+    public boolean allowsLongFiles() {
+        return idsTellTime && files == RollFiles.DAILY;
+    }
+
+    /** True if the file of a cycle is long when it has an event. */
+    public boolean isLong(int cycle, Position event) {
+        return allowsLongFiles() && event.isAfter(last(cycle));
+    }
+
+    /** The cycle of the last day or hour in the file of a cycle, which ends with an event. */
+    public int lastCycleOf(int cycle, Position last) {
+        return isLong(cycle, last) ? files.cycleOf(last) : cycle;
+    }
+
+    /** The last id of a cycle's day or hour. */
     public Position last(int cycle) {
         return idsTellTime ? files.last(cycle) : Position.MAX;
     }

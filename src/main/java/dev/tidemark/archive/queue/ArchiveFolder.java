@@ -1,5 +1,6 @@
 package dev.tidemark.archive.queue;
 
+import com.google.errorprone.annotations.CanIgnoreReturnValue;
 import dev.tidemark.archive.ArchiveException;
 import dev.tidemark.archive.data.Disk;
 import dev.tidemark.archive.format.RollFileHeader;
@@ -34,6 +35,8 @@ public final class ArchiveFolder {
     private final RollRule rule;
     private final Generation generation;
     private final RemovalLock removals = new RemovalLock();
+    /** Held while an excerpt is written, and during a {@link FrameRepair}. */
+    final Object framing = new Object();
 
     /** All files below this cycle are known to have the queue library's end mark. */
     private volatile int endedBelow = RollFiles.NONE;
@@ -99,7 +102,7 @@ public final class ArchiveFolder {
 
     /**
      * Moves away files that would stop the queue library, make it wait, or make it throw good files away. These are roll files that were
-     * never finished or have a wrong start, and foreign files with a roll file's suffix.
+     * never finished or have a wrong start, and foreign files with a roll file's suffix. A long file is repaired instead.
      */
     public void tidy(int blockBytes) throws IOException {
         // A killed trial leaves a second name of a file, under which erased and pruned events would stay.
@@ -117,11 +120,57 @@ public final class ArchiveFolder {
     }
 
     private boolean startsAsRollFile(Path file, int blockBytes) throws IOException {
-        return switch (RollFileHeader.check(file)) {
+        RollFileHeader.Verdict verdict = RollFileHeader.check(file);
+        if (verdict != RollFileHeader.Verdict.GOOD && repair(files.cycleOf(String.valueOf(file.getFileName())))) {
+            verdict = RollFileHeader.check(file);
+        }
+        return switch (verdict) {
             case GOOD -> true;
             case BAD -> false;
             case UNKNOWN -> opensAlone(file, blockBytes);
         };
+    }
+
+    /**
+     * Repairs the damaged headers of long files before the queue library meets them. It would fail, or put an empty file in the place of such a
+     * one.
+     *
+     * @param cycles those that have a file, rising
+     * @return true if a file was changed
+     */
+    @CanIgnoreReturnValue
+    public boolean repairHeaders(int[] cycles) {
+        boolean hasChanged = false;
+        for (int i = 0; i < cycles.length && rule.allowsLongFiles(); i++) {
+            // A reader checks the other files, so that years of daily files cost nothing here.
+            boolean isDue = i == 0 || i == cycles.length - 1 || cycles[i + 1] > cycles[i] + 1;
+            if (isDue && FrameChecks.excerptsOfLong(this, cycles[i]) == FrameChecks.UNCLEAR) {
+                hasChanged |= repairFrames(cycles[i]);
+            }
+        }
+        return hasChanged;
+    }
+
+    /** Runs a {@link FrameRepair}. True if that has changed the file. After a failure, readers report the damage as it is. */
+    boolean repairFrames(int cycle) {
+        try {
+            return repair(cycle);
+        } catch (IOException e) {
+            LOG.warn("{} can't be repaired: {}", file(cycle), e.toString());
+            return false;
+        }
+    }
+
+    private boolean repair(int cycle) throws IOException {
+        synchronized (framing) {
+            boolean hasChanged = rule.allowsLongFiles()
+                    && Files.isWritable(file(cycle))
+                    && FrameRepair.run(file(cycle), rule, cycle);
+            if (hasChanged) {
+                LOG.warn("{} was damaged: its header, index and lengths are rebuilt from its events", file(cycle));
+            }
+            return hasChanged;
+        }
     }
 
     /** Tells whether the queue library can read a file, tried in a directory of its own under a second name. */

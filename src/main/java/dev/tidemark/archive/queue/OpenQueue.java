@@ -55,6 +55,7 @@ public final class OpenQueue {
     private final ConcurrentLinkedDeque<RollFileReader> spare = new ConcurrentLinkedDeque<>();
     private final SearchMarks marks = new SearchMarks();
     private final FileHeads heads;
+    private final FrameChecks frames;
 
     // Only for the appending thread.
     private final ExcerptCodec codec = new ExcerptCodec();
@@ -65,6 +66,7 @@ public final class OpenQueue {
             ArchiveFolder folder, AtomicLong clockMs, SingleChronicleQueue queue, int excerptBytesMax, boolean full) {
         this.folder = folder;
         heads = new FileHeads(folder);
+        frames = new FrameChecks(folder);
         this.clockMs = clockMs;
         this.queue = queue;
         this.excerptBytesMax = excerptBytesMax;
@@ -134,7 +136,7 @@ public final class OpenQueue {
 
     public RollFileReader borrow() {
         RollFileReader reader = spare.pollFirst();
-        return reader == null ? new RollFileReader(queue, folder, heads, excerptBytesMax) : reader;
+        return reader == null ? new RollFileReader(queue, folder, heads, frames, excerptBytesMax) : reader;
     }
 
     public void giveBack(RollFileReader reader) {
@@ -164,14 +166,16 @@ public final class OpenQueue {
     /** Writes one excerpt into the file of {@code cycle}, which may be a new one; returns the excerpt's end in the file. */
     public long write(int cycle, byte[] bytes, int length) {
         clockMs.set(folder.files().startMs(cycle));
-        DocumentContext document = appender().writingDocument();
-        try (document) {
-            try {
-                document.wire().bytes().write(bytes, 0, length);
-                return document.wire().bytes().writePosition();
-            } catch (Throwable t) {
-                document.rollbackOnClose();
-                throw t;
+        synchronized (folder.framing) {
+            DocumentContext document = appender().writingDocument();
+            try (document) {
+                try {
+                    document.wire().bytes().write(bytes, 0, length);
+                    return document.wire().bytes().writePosition();
+                } catch (Throwable t) {
+                    document.rollbackOnClose();
+                    throw t;
+                }
             }
         }
     }

@@ -21,6 +21,7 @@ public final class RollFileReader extends ExcerptReader {
     private final SingleChronicleQueue queue;
     private final ArchiveFolder folder;
     private final FileHeads heads;
+    private final FrameChecks frames;
     private final int excerptBytesMax;
     private @Nullable ExcerptTailer tailer;
     /** The file that was read last, known to belong to this stream. */
@@ -28,10 +29,16 @@ public final class RollFileReader extends ExcerptReader {
 
     private long next = -1;
 
-    RollFileReader(SingleChronicleQueue queue, ArchiveFolder folder, FileHeads heads, int excerptBytesMax) {
+    RollFileReader(
+            SingleChronicleQueue queue,
+            ArchiveFolder folder,
+            FileHeads heads,
+            FrameChecks frames,
+            int excerptBytesMax) {
         this.queue = queue;
         this.folder = folder;
         this.heads = heads;
+        this.frames = frames;
         this.excerptBytesMax = excerptBytesMax;
     }
 
@@ -50,6 +57,9 @@ public final class RollFileReader extends ExcerptReader {
     /** Reads an excerpt as {@link #read} does, but also from another stream's file. */
     Found readAny(int cycle, long number) {
         long index = queue.rollCycle().toIndex(cycle, number);
+        if (next != index) {
+            frames.beforeMove(cycle, number);
+        }
         boolean moves = tailer != null && next != index;
         Found found = tryRead(cycle, index);
         if (found == Found.NOTHING && moves) {
@@ -58,8 +68,17 @@ public final class RollFileReader extends ExcerptReader {
             close();
             found = tryRead(cycle, index);
         }
+        if ((found != Found.EXCERPT || isMisframed()) && frames.afterFailure(cycle, number)) {
+            close();
+            found = tryRead(cycle, index);
+        }
         this.number = number;
         return found;
+    }
+
+    /** True if the frame of the last excerpt is longer than its padding explains, and so hides the next ones. */
+    private boolean isMisframed() {
+        return end - start - excerpt.length() >= Integer.BYTES;
     }
 
     private Found tryRead(int cycle, long index) {
@@ -109,6 +128,7 @@ public final class RollFileReader extends ExcerptReader {
 
     /** Number of excerpts that the file's index knows of; 0 if that can't be told. */
     public long count(int cycle) {
+        frames.beforeCount(cycle);
         return Math.max(0, ask(cycle, () -> tailer().excerptsInCycle(cycle)));
     }
 
@@ -138,7 +158,7 @@ public final class RollFileReader extends ExcerptReader {
     private ExcerptTailer tailer() {
         ExcerptTailer current = tailer;
         if (current == null) {
-            current = createTailer();
+            current = createTailer(true);
             current.singleThreadedCheckDisabled(true);
             tailer = current;
             next = -1;
@@ -147,12 +167,15 @@ public final class RollFileReader extends ExcerptReader {
     }
 
     /** Makes a tailer. For that the library looks at the oldest file, so a failure says nothing about the file that is wanted. */
-    private ExcerptTailer createTailer() {
+    private ExcerptTailer createTailer(boolean mayRepair) {
         try {
             return queue.createTailer();
         } catch (ClosedIllegalStateException e) {
             throw e;
         } catch (RuntimeException | AssertionError | InternalError e) {
+            if (mayRepair && folder.repairHeaders(folder.cycles())) {
+                return createTailer(false);
+            }
             throw new ArchiveException(
                     ArchiveException.Kind.DAMAGED, "the archive in " + folder + " can't be opened for reading", e);
         }

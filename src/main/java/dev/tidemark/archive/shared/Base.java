@@ -20,7 +20,7 @@ record Base(Position last, StripeCount count, boolean isDirect, Size size) {
      * The facts that retention and metrics need of a folder that isn't open.
      *
      * @param earliest the oldest event, also in the tier
-     * @param earliestOnDisk the oldest event on this disk; {@link Position#ZERO} if no file can leave
+     * @param earliestOnDisk an event of the oldest file's last day or hour on this disk; {@link Position#ZERO} if no file can leave
      */
     record Size(long bytes, Position earliest, Position earliestOnDisk) {
         static final Size NONE = new Size(0, Position.ZERO, Position.ZERO);

@@ -4,6 +4,7 @@ import com.google.errorprone.annotations.CanIgnoreReturnValue;
 import dev.tidemark.archive.ArchiveAppender;
 import dev.tidemark.catalog.StreamRecord;
 import dev.tidemark.event.id.StreamId;
+import dev.tidemark.event.settings.FileBounds;
 import org.jspecify.annotations.Nullable;
 
 /** The folders of the streams that have rows in a shared queue. Calls block, unless noted. */
@@ -24,6 +25,11 @@ public interface Folders {
     /** The same if it is in memory; else null. Doesn't block. */
     @Nullable
     ArchiveAppender find(StreamId stream);
+
+    /** The bounds of a stream's files, whether it has a folder or not. Doesn't block. */
+    default FileBounds bounds(StreamId stream) {
+        return FileBounds.DAILY;
+    }
 
     /** The record as the folder has it. */
     StreamRecord record(StreamId stream);

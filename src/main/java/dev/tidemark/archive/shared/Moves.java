@@ -3,9 +3,11 @@ package dev.tidemark.archive.shared;
 import dev.tidemark.archive.ArchiveAppender;
 import dev.tidemark.archive.ArchiveException;
 import dev.tidemark.archive.ArchiveReader;
+import dev.tidemark.archive.LongFiles;
 import dev.tidemark.archive.StripeCount;
 import dev.tidemark.archive.format.ArchiveTotals;
 import dev.tidemark.archive.format.RollFiles;
+import dev.tidemark.archive.format.RollRule;
 import dev.tidemark.archive.shared.RowState.Mark;
 import dev.tidemark.archive.store.SmallArchive;
 import dev.tidemark.archive.store.Splice;
@@ -15,6 +17,7 @@ import dev.tidemark.event.Finish;
 import dev.tidemark.event.chunk.Chunk;
 import dev.tidemark.event.id.Position;
 import dev.tidemark.event.id.StreamId;
+import dev.tidemark.event.settings.FileBounds;
 import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.LinkedHashSet;
@@ -165,15 +168,22 @@ public final class Moves {
             resume(row);
         }
         boolean hasFile = folder != null && folder.totals().cycle != RollFiles.NONE;
+        StreamRecord record = queue.rows.record(row.head());
+        RollRule rule = RollRule.of(RollFiles.of(record.fixed().roll()), id.generation());
         int oldest = folder != null && hasFile
-                ? folder.totals().cycle
+                ? rule.lastCycleOf(folder.totals().cycle, folder.readableThrough())
                 : summary.end().firstCycle();
         // A journal is cut each hour, and its outdated records do no harm.
-        if (oldest >= summary.end().lastCycle() || id.name().isJournal()) {
+        if (oldest >= summary.end().lastCycle(record) || id.name().isJournal()) {
             return Position.MAX;
         }
-        StreamRecord record = queue.rows.record(row.head());
-        Position oldestEnds = RollFiles.of(record.fixed().roll()).last(oldest);
+        FileBounds bounds = queue.folders.bounds(id);
+        Position oldestEnds = rule.files().last(oldest);
+        if (bounds.allowsLongFiles()) {
+            // A long file would take the rest of its span too.
+            Position spanEnd = bounds.spanEnd(oldestEnds);
+            oldestEnds = summary.last().isAfter(spanEnd) ? spanEnd : Position.MAX;
+        }
         long bytes = summary.parts().bytes() + (folder == null ? 0 : folder.bytes());
         if ((!oldestEnds.isBefore(olderThan) && bytes <= bytesMax) || hasUnstoredLoss(summary, record)) {
             return oldestEnds;
@@ -288,10 +298,11 @@ public final class Moves {
         boolean hasOlderFile = folder.bytes() > folder.newestFileBytes();
         Position earliest = queue.host().earliest(id, folder);
         Base base = summary.base();
+        LongFiles.Extent longFile = hasOlderFile ? folder.oldestLongFile() : null;
         return new Base.Size(
                 folder.bytes(),
                 earliest.equals(Position.ZERO) && base != null ? base.size().earliest() : earliest,
-                hasOlderFile ? folder.earliest() : Position.ZERO);
+                longFile != null ? longFile.last() : hasOlderFile ? folder.earliest() : Position.ZERO);
     }
 
     // ---- to the folder alone, and back

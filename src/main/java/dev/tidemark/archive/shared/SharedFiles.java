@@ -17,6 +17,7 @@ import dev.tidemark.event.id.Generation;
 import dev.tidemark.event.id.Position;
 import dev.tidemark.event.id.StreamId;
 import dev.tidemark.event.id.StreamName;
+import dev.tidemark.event.settings.FileBounds;
 import dev.tidemark.event.settings.Setting;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -234,6 +235,11 @@ public final class SharedFiles implements Folders {
     @Override
     public @Nullable ArchiveAppender find(StreamId stream) {
         return archives.find(stream);
+    }
+
+    @Override
+    public FileBounds bounds(StreamId stream) {
+        return archives.longFiles().of(stream);
     }
 
     @Override

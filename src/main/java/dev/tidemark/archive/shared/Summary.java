@@ -3,6 +3,7 @@ package dev.tidemark.archive.shared;
 import dev.tidemark.archive.StripeCount;
 import dev.tidemark.archive.format.ArchiveTotals;
 import dev.tidemark.archive.format.RollFiles;
+import dev.tidemark.archive.format.RollRule;
 import dev.tidemark.catalog.StreamRecord;
 import dev.tidemark.catalog.YoungStreams;
 import dev.tidemark.event.Finish;
@@ -105,6 +106,12 @@ record Summary(Parts parts, End end, @Nullable Base base, Position provenThrough
                             totals.last.equals(Position.ZERO) ? Position.ZERO : first,
                             totals,
                             totals.last.equals(last) ? finish : null);
+        }
+
+        /** The cycle of the last excerpt's day or hour. {@link #lastCycle} is earlier if it names a long file. */
+        int lastCycle(StreamRecord record) {
+            return RollRule.of(RollFiles.of(record.fixed().roll()), record.id().generation())
+                    .lastCycleOf(lastCycle, last);
         }
 
         ArchiveTotals totals() {
@@ -211,7 +218,7 @@ record Summary(Parts parts, End end, @Nullable Base base, Position provenThrough
                 end.finish == null ? null : new Finish(end.last, end.finish),
                 !isCertain() || end.count.lost() > 0,
                 folder.bytes() + parts.bytes(),
-                oldest >= end.lastCycle ? Long.MAX_VALUE : files.startMs(oldest + 1),
+                oldest >= end.lastCycle(record) ? Long.MAX_VALUE : files.startMs(oldest + 1),
                 folder.earliestOnDisk().equals(Position.ZERO)
                         ? Long.MAX_VALUE
                         : files.startMs(files.cycleOf(folder.earliestOnDisk()) + 1));

@@ -7,6 +7,7 @@ import dev.tidemark.archive.ArchiveException;
 import dev.tidemark.archive.ArchivePage;
 import dev.tidemark.archive.ArchiveReader;
 import dev.tidemark.archive.ArchivedOrdinals;
+import dev.tidemark.archive.LongFiles;
 import dev.tidemark.archive.StreamCheck;
 import dev.tidemark.archive.StripeCount;
 import dev.tidemark.archive.format.ArchiveTotals;
@@ -24,6 +25,7 @@ import dev.tidemark.event.id.Gap;
 import dev.tidemark.event.id.OrdinalRange;
 import dev.tidemark.event.id.Position;
 import dev.tidemark.event.id.StreamId;
+import dev.tidemark.event.settings.FileBounds;
 import java.io.IOException;
 import java.util.List;
 import java.util.Map;
@@ -222,6 +224,17 @@ final class YoungArchive implements ArchiveAppender, ArchiveCopy.Source {
     @Override
     public long bytes() {
         return ofFolder(ArchiveReader::bytes, 0L) + recentBytes();
+    }
+
+    @Override
+    public FileBounds fileBounds() {
+        return queue.folders.bounds(id);
+    }
+
+    @Override
+    public LongFiles.@Nullable Extent oldestLongFile() {
+        return ofFolder(folder -> Optional.ofNullable(folder.oldestLongFile()), Optional.<LongFiles.Extent>empty())
+                .orElse(null);
     }
 
     private int recentBytes() {

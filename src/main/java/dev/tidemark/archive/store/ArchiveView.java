@@ -2,6 +2,7 @@ package dev.tidemark.archive.store;
 
 import dev.tidemark.archive.ArchiveCount;
 import dev.tidemark.archive.format.ArchiveTotals;
+import dev.tidemark.archive.format.DiskUse;
 import dev.tidemark.archive.format.RollFiles;
 import dev.tidemark.event.id.Position;
 
@@ -11,13 +12,14 @@ import dev.tidemark.event.id.Position;
  * @param watermark W, which never goes back
  * @param end totals up to the last excerpt in the files; below W until lost events are folded again. Nobody changes this object
  * @param missing what the files no longer hold
+ * @param files number of roll files up to that end
  */
-public record ArchiveView(Position watermark, ArchiveTotals end, MissingFiles missing) {
-    static final ArchiveView EMPTY = new ArchiveView(Position.ZERO, new ArchiveTotals(), MissingFiles.NONE);
+public record ArchiveView(Position watermark, ArchiveTotals end, MissingFiles missing, int files) {
+    static final ArchiveView EMPTY = new ArchiveView(Position.ZERO, new ArchiveTotals(), MissingFiles.NONE, 0);
 
     /** The next view, up to {@code nextEnd}. */
-    ArchiveView next(ArchiveTotals nextEnd, MissingFiles nowMissing) {
-        return new ArchiveView(Position.max(watermark, nextEnd.last), nextEnd, nowMissing);
+    ArchiveView next(ArchiveTotals nextEnd, MissingFiles nowMissing, int nowFiles) {
+        return new ArchiveView(Position.max(watermark, nextEnd.last), nextEnd, nowMissing, nowFiles);
     }
 
     /** True if there is no file. */
@@ -35,9 +37,14 @@ public record ArchiveView(Position watermark, ArchiveTotals end, MissingFiles mi
         return Math.max(0, end.events - missing.events());
     }
 
-    /** Bytes of all roll files, as far as they are written. */
+    /** Bytes on disk. */
     long bytes() {
-        return Math.max(0, end.earlierBytes + end.end - missing.bytes());
+        return DiskUse.ofFolder(end.earlierBytes + end.end - missing.bytes(), files);
+    }
+
+    /** The bytes that stay when all older files are pruned. */
+    long newestFileBytes() {
+        return DiskUse.ofFolder(end.end, Math.min(1, files));
     }
 
     ArchiveCount count() {

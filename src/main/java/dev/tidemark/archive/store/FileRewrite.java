@@ -3,6 +3,7 @@ package dev.tidemark.archive.store;
 import dev.tidemark.archive.ArchiveException;
 import dev.tidemark.archive.data.Disk;
 import dev.tidemark.archive.format.ArchiveTotals;
+import dev.tidemark.archive.format.DiskUse;
 import dev.tidemark.archive.format.Excerpt;
 import dev.tidemark.archive.format.ExcerptCodec;
 import dev.tidemark.archive.format.RollFileHeader;
@@ -146,8 +147,10 @@ final class FileRewrite {
         @Override
         public void write(byte[] excerpt, int length) throws IOException {
             if (copied.count > 0 && copied.end + length + 4 > reserved) {
-                reserved = copied.end + Math.max(length, Math.min(RESERVE_STEP, copied.end / 4));
-                queue.space(copied.cycle).reserve(copied.end, reserved - copied.end, 2);
+                long step = Math.max(length, Math.min(RESERVE_STEP, DiskUse.ofFiles(copied.end, 1) / 32));
+                reserved = copied.end + step;
+                // An excerpt takes 8 bytes at least.
+                queue.space(copied.cycle).reserve(copied.end, step, SliceWriter.indexPages(copied.count, step / 8));
             }
             copied.wrote(queue.write(copied.cycle, excerpt, length));
             queue.checkPlace(copied);

@@ -10,6 +10,7 @@ import dev.tidemark.archive.format.RollFiles;
 import dev.tidemark.archive.queue.ArchiveFolder;
 import dev.tidemark.archive.queue.ExcerptReader;
 import dev.tidemark.archive.queue.ExcerptReader.Found;
+import dev.tidemark.archive.queue.FrameRepair;
 import dev.tidemark.archive.queue.OpenQueue;
 import dev.tidemark.archive.queue.RollFileReader;
 import dev.tidemark.event.Erasure;
@@ -22,7 +23,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Replaces each roll file that has an erased payload by a copy with blanks. The copy is made aside while folds and reads go on, and is read
- * back and compared before the original goes. A damaged file stays as it is, and so does one whose copy has no room. Neither holds up the others. Blocks; one thread at a time.
+ * back and compared before the original goes. A damaged file stays as it is, and so does one whose copy has no room. Neither holds up the others. A long file is copied in spite of damage, without the bytes of its damaged excerpts. Blocks; one thread at a time.
  */
 public final class FolderSweep {
     private static final String DIRECTORY = "sweep.tmp";
@@ -104,14 +105,10 @@ public final class FolderSweep {
         clean = 0;
     }
 
-    private static @Nullable Position lastOf(FileLease lease, int file) {
-        return lease.isNewest(file) ? lease.view().end().last : lease.lastBefore(file + 1);
-    }
-
     private void search(FileLease lease, int file) throws IOException {
         if (erasure.stampIn(
                         Objects.requireNonNullElse(lease.lastBefore(file), Position.ZERO),
-                        Objects.requireNonNullElse(lastOf(lease, file), Position.MAX))
+                        Objects.requireNonNullElse(lease.last(file), Position.MAX))
                 <= erasure.swept()) {
             goTo(cycle + 1);
             return;
@@ -119,9 +116,9 @@ public final class FolderSweep {
         checkEnd(lease, file);
         long size = lease.reader().end();
         for (long bytes = 0; clean < lease.count(file); clean++) {
-            Excerpt excerpt = read(lease.reader(), clean);
-            if (blanking.changes(excerpt)) {
-                begin(lease, size);
+            Excerpt excerpt = original(lease, file, clean);
+            if (excerpt == null || blanking.changes(excerpt)) {
+                begin(lease, file, size);
                 return;
             }
             if (bytes > STEP_BYTES) {
@@ -134,19 +131,49 @@ public final class FolderSweep {
 
     /** A damaged index could hide the last excerpts of a file, and the copy would lose them. */
     private void checkEnd(FileLease lease, int file) {
-        if (!read(lease.reader(), lease.count(file) - 1).key().equals(lastOf(lease, file))) {
+        Excerpt last = original(lease, file, lease.count(file) - 1);
+        if (last != null && !last.key().equals(lease.last(file))) {
             throw new ArchiveException(ArchiveException.Kind.DAMAGED, "the next file doesn't continue this one");
         }
     }
 
+    /** An excerpt of the file in hand; null if it is damaged and the file is long. */
+    private @Nullable Excerpt original(FileLease lease, int file, long number) {
+        Found found = number < 0 ? Found.NOTHING : lease.reader().read(cycle, number);
+        if (found == Found.EXCERPT) {
+            return lease.reader().excerpt();
+        }
+        Position last = lease.last(file);
+        if (found == Found.NOTHING || last == null || !folder.rule().isLong(cycle, last)) {
+            throw unreadable(number);
+        }
+        return null;
+    }
+
+    private static ArchiveException unreadable(long number) {
+        return new ArchiveException(ArchiveException.Kind.DAMAGED, "excerpt " + number + " can't be read");
+    }
+
+    /** Writes the next excerpt of the copy, and returns the size of the original. A damaged one keeps only its number. */
+    private int copyNext(FileLease lease, int file, FileRewrite.NewFile to) throws IOException {
+        Excerpt original = original(lease, file, to.copied.count);
+        if (original == null) {
+            to.write(new byte[FrameRepair.FILLER_BYTES], FrameRepair.FILLER_BYTES);
+            return FrameRepair.FILLER_BYTES;
+        }
+        Excerpt blanked = blanking.of(original);
+        to.write(blanked.bytes(), blanked.length());
+        return original.length();
+    }
+
     private Excerpt read(ExcerptReader reader, long number) {
-        if (number < 0 || reader.read(cycle, number) != Found.EXCERPT) {
-            throw new ArchiveException(ArchiveException.Kind.DAMAGED, "excerpt " + number + " can't be read");
+        if (reader.read(cycle, number) != Found.EXCERPT) {
+            throw unreadable(number);
         }
         return reader.excerpt();
     }
 
-    private void begin(FileLease lease, long size) throws IOException {
+    private void begin(FileLease lease, int file, long size) throws IOException {
         owner.alone(() -> {
             needRoom(size);
             rewrites = files.rewrites();
@@ -156,8 +183,7 @@ public final class FolderSweep {
                     cycle);
             copy = begun;
             // The queue library makes missing folders with a new file, also those of a deleted stream.
-            Excerpt first = read(lease.reader(), 0);
-            begun.write(first.bytes(), first.length());
+            var unused = copyNext(lease, file, begun);
         });
     }
 
@@ -173,16 +199,16 @@ public final class FolderSweep {
         needRoom(0);
         long from = to.copied.count;
         for (long bytes = 0; to.copied.count < lease.count(file) && bytes < STEP_BYTES; ) {
-            Excerpt original = read(lease.reader(), to.copied.count);
-            Excerpt blanked = blanking.of(original);
-            to.write(blanked.bytes(), blanked.length());
-            bytes += original.length();
+            bytes += copyNext(lease, file, to);
         }
         archives.disk().force(aside.file(cycle));
         RollFileReader back = to.queue.borrow();
         try {
             for (long i = from - 1; i < to.copied.count; i++) {
-                blanking.compare(read(lease.reader(), i), read(back, i));
+                Excerpt original = original(lease, file, i);
+                if (original != null) {
+                    blanking.compare(original, read(back, i));
+                }
             }
         } finally {
             back.close();

@@ -76,6 +76,14 @@ public final class OpenFiles {
         }
     }
 
+    /** Number of files up to a cycle. */
+    int count(int through) {
+        synchronized (opening) {
+            int at = Arrays.binarySearch(cycles, through);
+            return at >= 0 ? at + 1 : -at - 1;
+        }
+    }
+
     /** A number that rises whenever files may have been replaced. */
     long rewrites() {
         synchronized (opening) {
@@ -110,6 +118,9 @@ public final class OpenFiles {
             OpenQueue current = queue;
             if (current == null) {
                 owner.proveFolder();
+                if (archive.longFiles().mayExist()) {
+                    folder.repairHeaders(cycles);
+                }
                 current = OpenQueue.open(folder, newestCycle(), archive.blockBytes(), spacing);
                 queue = current;
             }
@@ -198,6 +209,8 @@ public final class OpenFiles {
     /**
      * Closes files that aren't open as a write needs them, so that the next lease opens them again. They may be open for reading only
      * though there is space again, or a new file would get another index.
+     *
+     * @param blocks true if a new file gets the index for blocks
      */
     void reopenForWriting(boolean blocks) {
         synchronized (opening) {

@@ -2,6 +2,8 @@ package dev.tidemark.archive.store;
 
 import dev.tidemark.archive.data.Disk;
 import dev.tidemark.archive.format.ArchiveTotals;
+import dev.tidemark.archive.format.DiskUse;
+import dev.tidemark.archive.format.RollFileHeader;
 import dev.tidemark.archive.format.RollFiles;
 import dev.tidemark.archive.format.RollRule;
 import dev.tidemark.archive.queue.ArchiveFolder;
@@ -13,7 +15,7 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.function.Consumer;
+import java.util.function.ObjIntConsumer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -38,7 +40,11 @@ public final class Pruning {
     private final Position next;
     private final MissingFiles missing;
 
-    private Pruning(@Nullable ArchiveTotals cut, Position next, MissingFiles missing) {
+    /** Number of the files that stay. */
+    private final int left;
+
+    private Pruning(@Nullable ArchiveTotals cut, Position next, MissingFiles missing, int left) {
+        this.left = left;
         this.cut = cut;
         this.next = next;
         this.missing = missing;
@@ -81,7 +87,8 @@ public final class Pruning {
      *
      * @param rule tells how old a file's events are
      * @param olderThan a file goes if all its events are older than this
-     * @param bytesMax files go until no more bytes than this are left
+     * @param bytesMax files go until no more bytes than this are left. A file that was long before the limit came may hold most of
+     *     the history, so it goes only if the others have nine tenths of the limit
      * @param keptMs a file with events of the last so many milliseconds before W stays in any case; 0 for none
      * @param through a file with a later event stays in any case
      */
@@ -93,6 +100,7 @@ public final class Pruning {
         ArchiveTotals cut = null;
         Position next = Position.MAX;
         long earlierBytes = 0;
+        int counted = 0;
         int first = 0;
         for (int file = 0; file < lease.files(); file++) {
             ArchiveTotals before = head(lease, file);
@@ -101,7 +109,12 @@ public final class Pruning {
             }
             if (file > 0) {
                 Position newest = rule.newestTime(lease.cycle(file - 1), before.last);
-                boolean tooLarge = end.earlierBytes + end.end - earlierBytes > bytesMax;
+                long ends = end.earlierBytes + end.end;
+                boolean isEarly = rule.isLong(lease.cycle(file - 1), before.last)
+                        && before.earlierBytes - earlierBytes - RollFileHeader.FIRST_EXCERPT_AT > bytesMax / 10
+                        && DiskUse.ofFolder(ends - before.earlierBytes, lease.files() - file) < bytesMax / 10 * 9;
+                boolean tooLarge =
+                        !isEarly && DiskUse.ofFolder(ends - earlierBytes, lease.files() - counted) > bytesMax;
                 if (!(tooLarge || newest.isBefore(olderThan))
                         || !newest.isBefore(keepFrom)
                         || before.last.isAfter(through)) {
@@ -112,8 +125,13 @@ public final class Pruning {
                 first = file;
             }
             earlierBytes = before.earlierBytes;
+            counted = file;
         }
-        return new Pruning(cut, next, cut == null ? MissingFiles.NONE : MissingFiles.find(lease, first, cut));
+        return new Pruning(
+                cut,
+                next,
+                cut == null ? MissingFiles.NONE : MissingFiles.find(lease, first, cut),
+                lease.files() - first);
     }
 
     /** The size of an archive, with as many of the oldest files as it takes to free {@code wantedBytes}. Blocks. */
@@ -128,6 +146,7 @@ public final class Pruning {
     private static List<ArchiveSize.Piece> oldest(ReaderLease lease, long wantedBytes) {
         List<ArchiveSize.Piece> pieces = new ArrayList<>();
         ArchiveTotals start = null;
+        int startFile = 0;
         long bytes = 0;
         for (int file = 0; file < lease.files() && bytes < wantedBytes; file++) {
             ArchiveTotals before = head(lease, file);
@@ -135,10 +154,12 @@ public final class Pruning {
                 continue;
             }
             if (start != null) {
-                pieces.add(new ArchiveSize.Piece(before.last, before.earlierBytes - start.earlierBytes));
-                bytes += before.earlierBytes - start.earlierBytes;
+                long pieceBytes = DiskUse.ofFiles(before.earlierBytes - start.earlierBytes, file - startFile);
+                pieces.add(new ArchiveSize.Piece(before.last, pieceBytes));
+                bytes += pieceBytes;
             }
             start = before;
+            startFile = file;
         }
         return pieces;
     }
@@ -181,11 +202,15 @@ public final class Pruning {
         return next;
     }
 
-    /** Removes the files, which must not be needed by {@link ProducerScan}. */
-    void run(Path folder, OpenFiles files, Disk disk, Consumer<MissingFiles> publish) throws IOException {
+    /**
+     * Removes the files, which must not be needed by {@link ProducerScan}.
+     *
+     * @param publish gets what is missing then, and the number of files that stay
+     */
+    void run(Path folder, OpenFiles files, Disk disk, ObjIntConsumer<MissingFiles> publish) throws IOException {
         if (cut != null) {
             note(folder, cut);
-            publish.accept(missing);
+            publish.accept(missing, left);
             files.remove(cut.cycle);
             disk.forceDirectory(folder);
         }

@@ -63,6 +63,11 @@ public abstract class ReaderLease implements AutoCloseable {
     /** The id of the last event before the file; null if that can't be read. */
     abstract @Nullable Position lastBefore(int file);
 
+    /** The id of the last event up to the end of a file; null if that can't be read. */
+    final @Nullable Position last(int file) {
+        return isNewest(file) ? view.end().last : lastBefore(file + 1);
+    }
+
     /**
      * Reads on from a place to the first excerpt that is wanted, and passes over unreadable ones.
      *

@@ -197,17 +197,35 @@ public final class Recovery {
         return end;
     }
 
-    /** Number of excerpts that were forced: so many at least, or more if {@link #knownForced} tells. */
+    /**
+     * Number of excerpts that were forced: {@code least}, or more if {@link #knownForced} is among the later ones. In a long file, a
+     * readable event proves that all earlier days were forced.
+     */
     private long forced(RollFileReader reader, int cycle, long least, long indexed) {
-        long[] forced = {least};
-        var unused = !knownForced.equals(Position.ZERO)
-                && reader.find(cycle, least, indexed, excerpt -> {
-                    if (excerpt.hasEvents() && excerpt.compareKey(knownForced) <= 0) {
-                        forced[0] = reader.number() + 1;
-                    }
-                    return false;
-                });
-        return forced[0];
+        if (knownForced.equals(Position.ZERO) && !folder.rule().allowsLongFiles()) {
+            return least;
+        }
+        class Walk {
+            long forced = least;
+            /** The day of the last good excerpt, and the number after that excerpt. */
+            int day = cycle;
+
+            long afterLast = least;
+
+            boolean take(Excerpt excerpt) {
+                if (excerpt.hasEvents() && excerpt.compareKey(knownForced) <= 0) {
+                    forced = reader.number() + 1;
+                } else if (excerpt.hasEvents() && folder.rule().isLong(day, excerpt.firstKey())) {
+                    forced = afterLast;
+                }
+                day = folder.rule().lastCycleOf(cycle, excerpt.key());
+                afterLast = reader.number() + 1;
+                return false;
+            }
+        }
+        Walk walk = new Walk();
+        var unused = reader.find(cycle, least, indexed, walk::take);
+        return walk.forced;
     }
 
     /**

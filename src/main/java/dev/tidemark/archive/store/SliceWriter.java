@@ -10,6 +10,7 @@ import dev.tidemark.archive.format.ProducerCheckpoint;
 import dev.tidemark.archive.format.RollFileHeader;
 import dev.tidemark.archive.format.RollFiles;
 import dev.tidemark.archive.queue.ArchiveFolder;
+import dev.tidemark.archive.queue.FrameRepair;
 import dev.tidemark.archive.queue.OpenQueue;
 import dev.tidemark.archive.store.SliceBlocks.Piece;
 import dev.tidemark.block.Block;
@@ -19,6 +20,7 @@ import dev.tidemark.event.chunk.Chunk;
 import dev.tidemark.event.chunk.Slice;
 import dev.tidemark.event.id.OrdinalRange;
 import dev.tidemark.event.id.Position;
+import dev.tidemark.event.settings.FileBounds;
 import java.io.IOException;
 import java.util.List;
 import java.util.Map;
@@ -31,6 +33,8 @@ import java.util.TreeSet;
 final class SliceWriter {
     /** Number of excerpts for each page of the queue library's index: 4,096 places, at the finer of the two spacings. */
     private static final long EXCERPTS_PER_INDEX_PAGE = RollFileHeader.SPACING_OF_BLOCKS * 4_096L;
+    /** A long file needs only the first of these pages. The rest of that page is left for excerpts without events. */
+    private static final long LONG_FILE_EXCERPTS_MAX = EXCERPTS_PER_INDEX_PAGE - 4_096;
 
     private final OpenFiles files;
     private final Archive archive;
@@ -70,25 +74,44 @@ final class SliceWriter {
     /** Appends slices, see {@link ArchiveAppender#append}. */
     void append(List<Slice> slices) throws IOException {
         int events = 0;
-        int cycle = RollFiles.NONE;
+        Position first = Position.ZERO;
         for (Slice slice : slices) {
             if (events == 0 && slice.count() > 0) {
-                cycle = cycleFor(slice.chunk().position(slice.from()));
+                first = slice.first();
             }
             events += slice.count();
         }
         if (events == 0) {
             return;
         }
+        int cycle = cycleFor(first);
         check(slices, events, cycle);
         List<Piece> pieces = archive.writesBlocks() ? SliceBlocks.of(slices) : List.of(new Piece(slices, null));
-        prepare(cycle, events, pieces.stream().mapToLong(Piece::bytesMax).sum());
+        long bytes = pieces.stream().mapToLong(Piece::bytesMax).sum();
+        if (cycle != appended.cycle && newestTakes(first, events, bytes)) {
+            archive.longFiles().begin();
+            cycle = appended.cycle;
+        }
+        prepare(cycle, first, events, bytes, files.reserveBytes());
         try (FileLease lease = files.lease()) {
             OpenQueue into = lease.queue();
             pieces.forEach(piece -> write(piece, into));
             into.codec().trim();
             into.checkPlace(appended);
         }
+    }
+
+    /** True if the newest file takes a slice of a later day than its own. Only a file that {@link FrameRepair} can mend does so. */
+    private boolean newestTakes(Position first, int events, long bytes) throws IOException {
+        if (appended.cycle == RollFiles.NONE || appended.cycle != files.newestCycle()) {
+            return false;
+        }
+        FileBounds bounds = archive.longFiles().of(files.stream());
+        return bounds.allowsLongFiles()
+                && first.ms() < bounds.spanEndMs(folder.files().startMs(appended.cycle))
+                && appended.end - RollFileHeader.FIRST_EXCERPT_AT + bytes <= bounds.bytes()
+                && appended.count + events <= LONG_FILE_EXCERPTS_MAX
+                && FileRewrite.spacingOf(folder.file(appended.cycle)) == RollFileHeader.SPACING_OF_BLOCKS;
     }
 
     private void write(Piece piece, OpenQueue into) {
@@ -110,7 +133,7 @@ final class SliceWriter {
         }
     }
 
-    /** Refuses a slice that doesn't fit behind the last, or into the file of {@code cycle}. */
+    /** Refuses a slice that doesn't fit behind the last, or into the day or hour of {@code cycle}. */
     private void check(List<Slice> slices, int events, int cycle) {
         if (events > Limits.SLICE_EVENTS_MAX) {
             throw refused("a slice of " + events + " events is too large; allowed are " + Limits.SLICE_EVENTS_MAX);
@@ -143,7 +166,7 @@ final class SliceWriter {
     void missing(int stripe, OrdinalRange ordinals, boolean lost, Position after, Position through) throws IOException {
         Position at = appended.last;
         Position time = at.equals(Position.ZERO) ? Position.max(after, firstTime(through)) : at;
-        prepare(cycleFor(time), 1, ExcerptCodec.MISSING_BYTES);
+        prepare(cycleWithoutEvent(time), at, 1, ExcerptCodec.MISSING_BYTES, files.reserveBytes());
         try (FileLease lease = files.lease()) {
             lease.queue().codec().missing(stripe, ordinals, lost, after, through, at);
             write(lease.queue());
@@ -154,9 +177,11 @@ final class SliceWriter {
     /** Marks a hole, see {@link StreamArchive#appendHole}. */
     void hole(Position through) throws IOException {
         prepare(
-                cycleFor(appended.last.equals(Position.ZERO) ? through : appended.last),
+                cycleWithoutEvent(appended.last.equals(Position.ZERO) ? through : appended.last),
+                through,
                 1,
-                ExcerptCodec.waypointBytes(appended.stripes().size()));
+                ExcerptCodec.waypointBytes(appended.stripes().size()),
+                files.reserveBytes());
         try (FileLease lease = files.lease()) {
             lease.queue().codec().hole(folder.generation(), appended, through);
             write(lease.queue());
@@ -170,7 +195,7 @@ final class SliceWriter {
         List<ProducerCheckpoint.Part> parts = ProducerCheckpoint.parts(requests);
         long bytes = parts.stream().mapToLong(part -> part.bytesMax() + 8).sum();
         Position at = appended.last;
-        prepare(cycleFor(at), parts.size(), bytes, reserveBytes);
+        prepare(cycleWithoutEvent(at), at, parts.size(), bytes, reserveBytes);
         try (FileLease lease = files.lease()) {
             for (ProducerCheckpoint.Part part : parts) {
                 lease.queue().codec().producers(part, at);
@@ -185,7 +210,13 @@ final class SliceWriter {
         return through.equals(Position.MAX) ? Position.ZERO : through;
     }
 
-    /** Cycle of the file that takes an event now, never one below the newest. */
+    /** Cycle of the file for an excerpt without an event. Such an excerpt never ends a long file. */
+    private int cycleWithoutEvent(Position time) {
+        boolean isLong = appended.cycle != RollFiles.NONE && folder.rule().isLong(appended.cycle, appended.last);
+        return isLong ? files.newestCycle() : cycleFor(time);
+    }
+
+    /** Cycle of an event's day or hour, never one below the newest file's. */
     private int cycleFor(Position id) {
         return Math.max(folder.rule().cycleFor(id, archive.wallMs()), files.newestCycle());
     }
@@ -195,12 +226,13 @@ final class SliceWriter {
         return folder.rule().last(cycleFor(first));
     }
 
-    /** Makes room in the file of {@code cycle}, which may be new, for so many events or other excerpts, and their bytes. */
-    private void prepare(int cycle, int excerpts, long bytes) throws IOException {
-        prepare(cycle, excerpts, bytes, files.reserveBytes());
-    }
-
-    private void prepare(int cycle, int excerpts, long bytes, long reserveBytes) throws IOException {
+    /**
+     * Makes room in the file of {@code cycle}, which may be new, for so many events or other excerpts, and their bytes. In a long file, each
+     * day begins as a file does: with a force of all earlier days, on which {@link Recovery} relies, and with a waypoint.
+     *
+     * @param key that of the next excerpt
+     */
+    private void prepare(int cycle, Position key, int excerpts, long bytes, long reserveBytes) throws IOException {
         if (archive.disk().usableBytes(folder.path()) < bytes + reserveBytes) {
             throw DiskReserve.refusal(reserveBytes, folder.toString());
         }
@@ -210,10 +242,12 @@ final class SliceWriter {
         } else {
             checkIndex(cycle, appended.count + excerpts + 1);
         }
-        if (rolls || unforced + excerpts > Recovery.UNFORCED_MAX) {
+        boolean beginsDay = !rolls && folder.rule().isLong(folder.rule().lastCycleOf(cycle, appended.last), key);
+        if (rolls || beginsDay || unforced + excerpts > Recovery.UNFORCED_MAX) {
             force();
         }
-        files.reopenForWriting(archive.writesBlocks());
+        files.reopenForWriting(
+                archive.writesBlocks() || archive.longFiles().of(files.stream()).allowsLongFiles());
         try (FileLease lease = files.lease()) {
             OpenQueue into = lease.queue();
             if (into.isReadOnly()) {
@@ -232,8 +266,8 @@ final class SliceWriter {
                 writeWaypoint(into);
             }
             long waypoint = 8L + ExcerptCodec.waypointBytes(appended.stripes().size());
-            into.space(cycle).reserve(appended.end, bytes + waypoint, indexPages(excerpts));
-            if (appended.sinceWaypoint >= Recovery.WAYPOINT_EVERY) {
+            into.space(cycle).reserve(appended.end, bytes + waypoint, indexPages(appended.count, excerpts));
+            if (beginsDay || appended.sinceWaypoint >= Recovery.WAYPOINT_EVERY) {
                 writeWaypoint(into);
             }
             unforced += excerpts;
@@ -257,9 +291,9 @@ final class SliceWriter {
         }
     }
 
-    private int indexPages(int excerpts) {
-        long first = appended.count / EXCERPTS_PER_INDEX_PAGE;
-        return (int) ((appended.count + excerpts + 1) / EXCERPTS_PER_INDEX_PAGE - first);
+    /** Number of pages that the index of a file with {@code count} excerpts gets with so many more. */
+    static int indexPages(long count, long more) {
+        return (int) ((count + more + 1) / EXCERPTS_PER_INDEX_PAGE - count / EXCERPTS_PER_INDEX_PAGE);
     }
 
     private void writeWaypoint(OpenQueue into) {

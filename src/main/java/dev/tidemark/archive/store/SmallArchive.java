@@ -38,7 +38,7 @@ public final class SmallArchive {
         this.generation = generation;
         this.bytes = bytes;
         this.ends = ends;
-        view = new ArchiveView(totals.last, totals, MissingFiles.NONE);
+        view = new ArchiveView(totals.last, totals, MissingFiles.NONE, 0);
     }
 
     /** The archive with these excerpts; null unless all of them are good. */

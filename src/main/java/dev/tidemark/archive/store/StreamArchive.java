@@ -7,6 +7,7 @@ import dev.tidemark.archive.ArchiveCount;
 import dev.tidemark.archive.ArchiveException;
 import dev.tidemark.archive.ArchivePage;
 import dev.tidemark.archive.ArchivedOrdinals;
+import dev.tidemark.archive.LongFiles;
 import dev.tidemark.archive.StreamRecords;
 import dev.tidemark.archive.StripeCount;
 import dev.tidemark.archive.check.ArchiveCheck;
@@ -29,6 +30,7 @@ import dev.tidemark.event.id.Gap;
 import dev.tidemark.event.id.OrdinalRange;
 import dev.tidemark.event.id.Position;
 import dev.tidemark.event.id.StreamId;
+import dev.tidemark.event.settings.FileBounds;
 import dev.tidemark.runtime.JobLock;
 import dev.tidemark.runtime.Points;
 import java.io.IOException;
@@ -37,6 +39,7 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.function.Function;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -44,7 +47,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * The archive of one stream's incarnation on disk.
  *
- * <p>An archive is a row of roll files, one for each day or hour of event ids, of excerpts with a CRC: blocks of events, or single ones. Every file begins
+ * <p>An archive is a row of roll files, one for each day or hour of event ids, or for many days of a slow stream ({@link FileBounds}). Files consist of excerpts with a CRC: blocks of events, or single ones. Every file begins
  * with a waypoint, which has the totals of everything before it. So each file proves what the one before must hold.
  *
  * <p><b>An event comes in</b> with a slice of a fold. {@link SliceWriter} makes room on the disk ({@link Preallocation}), appends the slice,
@@ -162,7 +165,25 @@ public final class StreamArchive implements ArchiveAppender, ArchiveCopy.Source 
 
     @Override
     public long newestFileBytes() {
-        return view.end().end;
+        return view.newestFileBytes();
+    }
+
+    @Override
+    public FileBounds fileBounds() {
+        return archive.longFiles().of(id);
+    }
+
+    @Override
+    public LongFiles.@Nullable Extent oldestLongFile() {
+        if (!archive.longFiles().mayExist() || !folder.rule().allowsLongFiles()) {
+            return null;
+        }
+        Function<ReaderLease, Optional<LongFiles.Extent>> oldest = lease -> Optional.ofNullable(lease.last(0))
+                .filter(last -> folder.rule().isLong(lease.cycle(0), last))
+                .map(last -> new LongFiles.Extent(folder.files().startMs(lease.cycle(0)), last));
+        open();
+        return Objects.requireNonNullElseGet(files.readPlainly(oldest), () -> read(Optional::empty, oldest))
+                .orElse(null);
     }
 
     @Override
@@ -265,7 +286,8 @@ public final class StreamArchive implements ArchiveAppender, ArchiveCopy.Source 
     }
 
     private void takeUp(ArchiveTotals end) {
-        files.rewritten(folder.cycles(), () -> view = view.next(end, view.missing()));
+        int[] cycles = folder.cycles();
+        files.rewritten(cycles, () -> view = view.next(end, view.missing(), cycles.length));
         if (view.isEmpty()) {
             publish(end, MissingFiles.all(end), EndMark.NONE);
         } else {
@@ -280,7 +302,7 @@ public final class StreamArchive implements ArchiveAppender, ArchiveCopy.Source 
     }
 
     private void publish(ArchiveTotals end, MissingFiles missing, EndMark newMark) {
-        view = view.next(end, missing);
+        view = view.next(end, missing, files.count(end.cycle));
         mark = newMark;
         if (end.last.equals(watermark())) {
             markOfWatermark = newMark;
@@ -583,7 +605,8 @@ public final class StreamArchive implements ArchiveAppender, ArchiveCopy.Source 
                 force();
                 publish(end);
             }
-            write(() -> pruning.run(path(), files, archive.disk(), missing -> view = view.next(view.end(), missing)));
+            write(() -> pruning.run(
+                    path(), files, archive.disk(), (missing, left) -> view = view.next(view.end(), missing, left)));
             return pruning.next();
         } finally {
             writing.unlock();
@@ -679,7 +702,7 @@ public final class StreamArchive implements ArchiveAppender, ArchiveCopy.Source 
         end.end = isNewest ? copied.end : end.end;
         isSwapUnforced = true;
         write(() -> {
-            files.replace(copied.cycle, other, () -> view = view.next(end, view.missing()));
+            files.replace(copied.cycle, other, () -> view = view.next(end, view.missing(), view.files()));
             if (isNewest) {
                 takeUp(end);
             }

@@ -231,6 +231,10 @@ public record StreamSettings(Map<Setting, Object> values) {
                 : Long.MAX_VALUE;
     }
 
+    long eventMaxAgeMs() {
+        return number(Setting.EVENT_MAX_AGE);
+    }
+
     public boolean erasesByAge() {
         return number(Setting.EVENT_MAX_AGE) != Units.NONE;
     }

@@ -1,5 +1,6 @@
 package dev.tidemark.server.config;
 
+import dev.tidemark.archive.LongFiles;
 import dev.tidemark.edge.FilterLimit;
 import dev.tidemark.event.settings.Setting;
 import dev.tidemark.event.settings.StreamRule;
@@ -182,6 +183,12 @@ public record ConfigurationKey<T>(String name, ValueForm<T> form, String default
             "archive.young_bytes",
             ValueForm.orWords(
                     ValueForm.sizeOrNone("1KiB", "256KiB"), Map.of("auto", YOUNG_AUTO, "default", YOUNG_DEFAULT)),
+            "default");
+
+    /** Size up to which a roll file takes later days too. */
+    public static final ConfigurationKey<Long> ARCHIVE_FILE_BYTES = key(
+            "archive.file_bytes",
+            ValueForm.orWords(ValueForm.sizeOrNone("1KiB", "16MiB"), Map.of("default", LongFiles.DEFAULT)),
             "default");
 
     /** Memory that all timelines together may take. */

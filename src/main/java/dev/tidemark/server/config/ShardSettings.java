@@ -1,10 +1,13 @@
 package dev.tidemark.server.config;
 
 import dev.tidemark.adopt.sources.AdoptedSources;
+import dev.tidemark.archive.LongFiles;
 import dev.tidemark.archive.shared.QueueOptions;
 import dev.tidemark.cluster.LocalShards;
 import dev.tidemark.cluster.Node;
+import dev.tidemark.event.StoredFormat;
 import dev.tidemark.event.id.StreamName;
+import dev.tidemark.event.settings.FileBounds;
 import dev.tidemark.event.settings.Setting;
 import dev.tidemark.event.settings.Units;
 import dev.tidemark.keeper.KeeperLimits;
@@ -30,16 +33,16 @@ public final class ShardSettings {
     private static final long AUTO_YOUNG_BYTES = 64 << 10;
 
     private final Configuration configuration;
-    private final boolean isNewCluster;
+    private final int beganWith;
 
     public ShardSettings(Configuration configuration) {
-        this(configuration, false);
+        this(configuration, 1);
     }
 
-    /** @param isNewCluster see {@link QueueOptions#isNewData}; a single server's data directory tells that itself */
-    public ShardSettings(Configuration configuration, boolean isNewCluster) {
+    /** @param beganWith see {@link dev.tidemark.cluster.ClusterIdentity#beganWith}; a single server's data directory tells that itself */
+    public ShardSettings(Configuration configuration, int beganWith) {
         this.configuration = configuration;
-        this.isNewCluster = isNewCluster;
+        this.beganWith = beganWith;
     }
 
     /** The only shard of a single server. */
@@ -133,6 +136,7 @@ public final class ShardSettings {
                         get(ConfigurationKey.REDIS_PACK),
                         redis.address() == null),
                 young(isOurs),
+                fileBytes(),
                 tier,
                 adoption,
                 keepers,
@@ -151,6 +155,15 @@ public final class ShardSettings {
                 get(ConfigurationKey.METRICS_STREAMS));
     }
 
+    /** Servers that don't know blocks don't know long files either. */
+    private long fileBytes() {
+        long chosen = get(ConfigurationKey.ARCHIVE_FILE_BYTES);
+        if (chosen == Units.NONE || !get(ConfigurationKey.ARCHIVE_BLOCKS)) {
+            return 0;
+        }
+        return chosen == LongFiles.DEFAULT && beganWith >= StoredFormat.LONG_FILES ? FileBounds.DEFAULT_BYTES : chosen;
+    }
+
     /** Servers that don't know blocks don't know the shared queue either. */
     private QueueOptions young(Predicate<StreamName> isOurs) {
         long chosen = get(ConfigurationKey.ARCHIVE_YOUNG_BYTES);
@@ -161,7 +174,7 @@ public final class ShardSettings {
         return new QueueOptions(
                 bytes == Units.NONE || !get(ConfigurationKey.ARCHIVE_BLOCKS) ? 0 : bytes,
                 choice,
-                isNewCluster,
+                beganWith >= StoredFormat.PIECES,
                 get(ConfigurationKey.ERASE_WITHIN),
                 SHARED_FILE_BYTES,
                 isOurs);

@@ -1,6 +1,7 @@
 package dev.tidemark.shard.state;
 
 import dev.tidemark.archive.Archive;
+import dev.tidemark.archive.LongFiles;
 import dev.tidemark.archive.StreamRecords;
 import dev.tidemark.archive.data.AcknowledgedFile;
 import dev.tidemark.archive.data.DataDirectory;
@@ -203,6 +204,7 @@ public final class LocalState implements ShardState {
             return vertx.executeBlocking(
                     () -> {
                         if (isNew(data)) {
+                            LongFiles.markNew(data);
                             SharedFiles.markNew(data);
                         }
                         var unused = TierStart.withoutTier(data);
@@ -212,6 +214,7 @@ public final class LocalState implements ShardState {
         }
         return TierStart.onWorker(vertx, () -> {
                     if (isNew(data)) {
+                        LongFiles.markNew(data);
                         Map<StreamRecord, Position> marked = TierStart.fill(
                                 tier.url(),
                                 machine.store(tier.url()),

@@ -112,6 +112,7 @@ final class YoungQueue {
         TierSync.Options tier = ground.options().tier();
         IdleStreams all = IdleStreams.of(directory, queue.catalog(), keys, ids.ids);
         all.leaveDiskAfter(tier == null ? Units.NONE : tier.localMaxAgeMs());
+        all.haveLongFiles(ground.options().fileBytes());
         idle = all;
         if (queue.exists()) {
             LOG.info("streams in the shared queue: {}", all.count());

@@ -11,6 +11,7 @@ import dev.tidemark.event.Erasure;
 import dev.tidemark.event.id.Gap;
 import dev.tidemark.event.id.Position;
 import dev.tidemark.event.id.StreamId;
+import dev.tidemark.event.settings.FileBounds;
 import dev.tidemark.event.settings.StreamSettings;
 import dev.tidemark.event.settings.Units;
 import dev.tidemark.runtime.Clock;
@@ -294,6 +295,8 @@ class TierObjects {
         }
         if (!segments.isEmpty()
                 && (stream.generation().isAdopted()
+                        // A move brings the rest of a span together with the next one. The copy ends between them.
+                        || archive.fileBounds().allowsLongFiles()
                         || expireTogether(segments.through(), archive.readableThrough(), settings))
                 && isWrittenAgain(objects, segments.last(), archive, awaited)) {
             Unconfirmed longer = storeFrom(
@@ -314,10 +317,14 @@ class TierObjects {
     /** True if two events may share a segment. A segment stays until its newest event is too old, and keeps all others that long. */
     private static boolean expireTogether(Position one, Position other, StreamSettings settings) {
         return settings.archiveMaxAgeMs() == Units.NONE
-                || spanEnd(one, settings).equals(spanEnd(other, settings));
+                || spanEnd(one, settings, FileBounds.DAILY).equals(spanEnd(other, settings, FileBounds.DAILY));
     }
 
-    private static Position spanEnd(Position event, StreamSettings settings) {
+    /** Segments end where long files do, so that both expire together. */
+    private static Position spanEnd(Position event, StreamSettings settings, FileBounds bounds) {
+        if (bounds.allowsLongFiles()) {
+            return bounds.spanEnd(event);
+        }
         long spanMs = Math.min(TimeUnit.DAYS.toMillis(1), Math.max(1, settings.archiveMaxAgeMs()));
         return Position.before((event.ms() / spanMs + 1) * spanMs);
     }
@@ -390,7 +397,9 @@ class TierObjects {
             if (settings.archiveMaxAgeMs() != Units.NONE) {
                 // A move or an import brings many days at once.
                 FileRule files = new FileRule(settings.roll(), Objects.requireNonNull(objects.generation()));
-                copy.endAt(first -> files.idsTellTime() ? files.endOfFile(spanEnd(first, settings)) : Position.MAX);
+                copy.endAt(first -> files.idsTellTime()
+                        ? files.endOfFile(spanEnd(first, settings, archive.fileBounds()))
+                        : Position.MAX);
             }
             SegmentPacker packer = new SegmentPacker(copy, writer.epoch());
             try (OutputStream out = Files.newOutputStream(file)) {

@@ -16,6 +16,7 @@ import dev.tidemark.event.filter.Sieve;
 import dev.tidemark.event.id.Gap;
 import dev.tidemark.event.id.Generation;
 import dev.tidemark.event.id.Position;
+import dev.tidemark.event.settings.FileBounds;
 import dev.tidemark.tier.StreamObjects;
 import dev.tidemark.tier.owner.TierIndex.Copied;
 import dev.tidemark.tier.segment.BlankedSegment;
@@ -200,6 +201,11 @@ final class TieredArchive implements ArchiveReader {
     @Override
     public long newestFileBytes() {
         return local.newestFileBytes();
+    }
+
+    @Override
+    public FileBounds fileBounds() {
+        return local.fileBounds();
     }
 
     @Override

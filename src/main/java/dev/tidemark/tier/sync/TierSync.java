@@ -6,6 +6,7 @@ import dev.tidemark.archive.ArchiveReader;
 import dev.tidemark.archive.data.DataDirectory;
 import dev.tidemark.event.ArchiveSize;
 import dev.tidemark.event.Erasure;
+import dev.tidemark.event.StoredFormat;
 import dev.tidemark.event.id.Position;
 import dev.tidemark.event.id.Problem;
 import dev.tidemark.event.id.StreamId;
@@ -288,7 +289,7 @@ public final class TierSync {
 
         @Override
         public int format() {
-            return data.format();
+            return Math.min(data.format(), StoredFormat.STREAMS);
         }
 
         @Override

@@ -54,7 +54,8 @@ class LostFilesIT {
     private final Map<String, String> newest = new TreeMap<>();
 
     private static ServerProcess start(Path data, String clock) {
-        return ServerProcess.start(data, Map.of("TIDEMARK_TEST_CLOCK_OFFSET", clock));
+        return ServerProcess.start(
+                data, Map.of("TIDEMARK_TEST_CLOCK_OFFSET", clock, "TIDEMARK_ARCHIVE_FILE_BYTES", "none"));
     }
 
     /** The id of a producer decides in which stripe its events stand. */

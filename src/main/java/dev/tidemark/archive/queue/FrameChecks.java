@@ -1,0 +1,97 @@
+package dev.tidemark.archive.queue;
+
+import dev.tidemark.archive.format.ExcerptCodec;
+import dev.tidemark.archive.format.RollFileHeader;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.ByteOrder;
+import java.nio.channels.FileChannel;
+import java.nio.file.Path;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+
+/**
+ * Decides when a long file needs a {@link FrameRepair}, while an archive's files are open. A repair reads the whole file. So it runs once
+ * before a reader relies on the file's index, and again where a read fails. Appends and reads at the file's end need none. Any thread.
+ */
+final class FrameChecks {
+    /** The result of {@link #excerptsOfLong} for a file that is plainly not long. */
+    static final long NOT_LONG = 0;
+    /** The same if the header or the last excerpt is damaged. */
+    static final long UNCLEAR = Long.MAX_VALUE;
+
+    private static final int GROUP = RollFileHeader.SPACING_OF_BLOCKS;
+
+    private final ArchiveFolder folder;
+    /** By cycle: a read below this number needs a repair first. 0 once that has run. */
+    private final Map<Integer, Long> uncheckedBelow = new ConcurrentHashMap<>();
+    /** The groups of excerpts in which a failed read has had its repair. */
+    private final Set<ExcerptAddress> tried = ConcurrentHashMap.newKeySet();
+
+    FrameChecks(ArchiveFolder folder) {
+        this.folder = folder;
+    }
+
+    /** Comes before the library looks for an excerpt through the index. */
+    void beforeMove(int cycle, long number) {
+        long unchecked = unchecked(cycle);
+        if (unchecked == UNCLEAR || (number >= GROUP && number < unchecked - 2 * GROUP)) {
+            var unused = repair(cycle);
+        }
+    }
+
+    /** Comes before the library counts a file's excerpts. */
+    void beforeCount(int cycle) {
+        if (unchecked(cycle) != NOT_LONG) {
+            var unused = repair(cycle);
+        }
+    }
+
+    /** True if a read that has failed may succeed now. */
+    boolean afterFailure(int cycle, long number) {
+        if (!folder.rule().allowsLongFiles()) {
+            return false;
+        }
+        long excerpts = excerptsOfLong(folder, cycle);
+        ExcerptAddress group = new ExcerptAddress(cycle, excerpts == UNCLEAR ? -1 : number / GROUP);
+        return number < excerpts && tried.add(group) && repair(cycle);
+    }
+
+    private long unchecked(int cycle) {
+        return folder.rule().allowsLongFiles()
+                ? uncheckedBelow.computeIfAbsent(cycle, same -> excerptsOfLong(folder, cycle))
+                : NOT_LONG;
+    }
+
+    private boolean repair(int cycle) {
+        boolean hasChanged = folder.repairFrames(cycle);
+        uncheckedBelow.put(cycle, NOT_LONG);
+        return hasChanged;
+    }
+
+    /** The number of excerpts in a long file, by its header and its last key; else {@link #NOT_LONG} or {@link #UNCLEAR}. */
+    static long excerptsOfLong(ArchiveFolder folder, int cycle) {
+        Path path = folder.file(cycle);
+        try (FileChannel file = FileChannel.open(path)) {
+            RollFileHeader header = new RollFileHeader(file);
+            if (header.count() > 0 && header.lastPlace() > FrameRepair.FILE_BYTES_MAX) {
+                return NOT_LONG;
+            }
+            if (header.count() == 0 || header.verdict() != RollFileHeader.Verdict.GOOD) {
+                return UNCLEAR;
+            }
+            ByteBuffer key = ByteBuffer.allocate(Long.BYTES).order(ByteOrder.LITTLE_ENDIAN);
+            file.read(key, header.lastPlace() + Integer.BYTES + ExcerptCodec.KEY_AT);
+            long lastMs = key.getLong(0);
+            if (lastMs >= folder.files().startMs(cycle + 1)) {
+                return header.count();
+            }
+            // A file's first waypoint has the key of the day before.
+            return lastMs >= folder.files().startMs(cycle) || header.count() == 1 ? NOT_LONG : UNCLEAR;
+        } catch (IOException e) {
+            // The read itself reports that.
+            return NOT_LONG;
+        }
+    }
+}

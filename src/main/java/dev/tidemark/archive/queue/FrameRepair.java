@@ -1,0 +1,224 @@
+package dev.tidemark.archive.queue;
+
+import dev.tidemark.archive.format.Excerpt;
+import dev.tidemark.archive.format.ExcerptCodec;
+import dev.tidemark.archive.format.RollFileHeader;
+import dev.tidemark.archive.format.RollRule;
+import dev.tidemark.event.id.Position;
+import dev.tidemark.event.settings.FileBounds;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.ByteOrder;
+import java.nio.channels.FileChannel;
+import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+
+/**
+ * Repairs what the queue library needs to find the excerpts of a long file: the header, the index, and each excerpt's <b>frame</b>, the word
+ * with its length. Damage there would hide good excerpts of many days.
+ *
+ * <p>All of that follows from the excerpts, which have their own length and CRC. So a scan finds the good ones, and the words that differ
+ * are written in place. Good excerpts keep their places and numbers, and readers and the writer go on as before. Each lost excerpt gets a
+ * frame too, and is then an ordinary damaged one. A repair that is cut short can be repeated. Blocks; nobody may append meanwhile.
+ */
+public final class FrameRepair {
+    /** Size of the filler that keeps the number of a lost excerpt. */
+    public static final int FILLER_BYTES = 4;
+
+    /** No long file is larger. Excerpts without events may exceed its bound. */
+    static final int FILE_BYTES_MAX = FileBounds.BYTES_MAX + (2 << 20);
+
+    private static final int FRAME_BYTES = Integer.BYTES;
+    private static final int END_OF_FILE = 0xc000_0000;
+    /** The JDK keeps a buffer of each read's size off the heap. */
+    private static final int READ_BYTES = 64 << 10;
+
+    private final FileChannel file;
+    private final int size;
+    private final Excerpt excerpt = new Excerpt();
+    /** The start of the file, as far as it was needed. */
+    private ByteBuffer bytes = ByteBuffer.allocate(0);
+
+    /** The numbers that header and index know, by place. */
+    private final Map<Integer, Integer> indexed = new HashMap<>();
+    /** Number of excerpts by the header; 0 if that is damaged. */
+    private final long count;
+    /** No search goes beyond this place. */
+    private final int lastPlace;
+
+    /** The place of each excerpt so far, also of the lost ones. */
+    private final List<Integer> places = new ArrayList<>();
+    /** The words that must change, by place. */
+    private final Map<Integer, Integer> changes = new TreeMap<>();
+
+    private Position lastKey = Position.ZERO;
+    private Position lastEvent = Position.ZERO;
+
+    private FrameRepair(FileChannel file) throws IOException {
+        this.file = file;
+        size = (int) Math.min(file.size(), FILE_BYTES_MAX);
+        RollFileHeader header = new RollFileHeader(file);
+        count = header.count();
+        lastPlace = (int) (count == 0 ? size : Math.min(size, header.lastPlace()));
+        for (int number = 0; number < count && RollFileHeader.fitsOnePage(number + 1L); number += header.spacing()) {
+            indexed.put((int) header.place(number), number);
+        }
+        if (count > 0 && RollFileHeader.fitsOnePage(count)) {
+            indexed.put(lastPlace, (int) count - 1);
+        }
+    }
+
+    /** Repairs a file if it is long. True if something was written. */
+    static boolean run(Path path, RollRule rule, int cycle) throws IOException {
+        // One channel reads and writes, because another file may take this one's name meanwhile.
+        try (FileChannel file = FileChannel.open(path, StandardOpenOption.READ, StandardOpenOption.WRITE)) {
+            FrameRepair repair = new FrameRepair(file);
+            return repair.scan() && rule.isLong(cycle, repair.lastEvent) && repair.write();
+        }
+    }
+
+    /** Finds the place of each excerpt. False if the file is larger than a long one can be. */
+    private boolean scan() throws IOException {
+        int at = RollFileHeader.FIRST_EXCERPT_AT;
+        for (int next = nextGood(at); next >= 0; next = nextGood(at)) {
+            Position key = excerpt.key();
+            boolean hasEvents = excerpt.hasEvents();
+            int length = excerpt.length();
+            if (next > at) {
+                lost(at, next, numberOf(next) - places.size());
+            }
+            frame(next, length, true);
+            lastKey = key;
+            lastEvent = hasEvents ? key : lastEvent;
+            at = after(next, length);
+        }
+        if (at <= lastPlace && count > places.size()) {
+            lost(at, endOfData(at), count - places.size());
+        }
+        return RollFileHeader.fitsOnePage(places.size()) && has(at + FRAME_BYTES);
+    }
+
+    /**
+     * The place of the first good excerpt from {@code at} on; -1 if there is none. A payload may contain what looks like an excerpt, so
+     * only a damaged frame leads to a search.
+     */
+    private int nextGood(int at) throws IOException {
+        if (isGood(at)) {
+            return at;
+        }
+        int framed = framedEnd(at);
+        if (framed > 0 && (isGood(framed) || (at == lastPlace && count > 0))) {
+            return isGood(framed) ? framed : -1;
+        }
+        for (int place = at + 2 * FRAME_BYTES; place <= lastPlace; place += FRAME_BYTES) {
+            if (isGood(place)) {
+                return place;
+            }
+        }
+        return -1;
+    }
+
+    /** True if an excerpt that may come next stands at a place, whatever its frame says. {@link #excerpt} then has it. */
+    private boolean isGood(int place) throws IOException {
+        int start = place + FRAME_BYTES;
+        if (!has(start + ExcerptCodec.HEAD_BYTES)) {
+            return false;
+        }
+        int length = bytes.getInt(start + ExcerptCodec.LENGTH_AT);
+        // An excerpt begins with its version and its kind, which are small numbers, and its fourth byte is 0.
+        boolean mayBegin = bytes.get(start) != 0 && (bytes.getInt(start) & 0xff00_f8fc) == 0;
+        if (!mayBegin || length < ExcerptCodec.HEAD_BYTES || length > size || !has(start + length)) {
+            return false;
+        }
+        bytes.get(start, excerpt.room(length), 0, length);
+        return excerpt.check(length) && !excerpt.firstKey().isBefore(lastKey);
+    }
+
+    /** The number of a good excerpt after a hole, counted back from the next indexed one; 0 if a further hole comes first. */
+    private long numberOf(int good) throws IOException {
+        long steps = 0;
+        for (int at = good; isGood(at); at = after(at, excerpt.length())) {
+            Integer number = indexed.get(at);
+            if (number != null) {
+                return number - steps;
+            }
+            steps++;
+        }
+        return 0;
+    }
+
+    /** Frames a damaged part as so many excerpts, and as one at least. */
+    private void lost(int from, int to, long excerpts) throws IOException {
+        int at = from;
+        for (long left = excerpts; left > 1 && after(after(at, FILLER_BYTES), FILLER_BYTES) <= to; left--) {
+            frame(at, FILLER_BYTES, false);
+            at = after(at, FILLER_BYTES);
+        }
+        frame(at, to - at - FRAME_BYTES, false);
+    }
+
+    /** The end of the damaged excerpts that follow the last good one. Only zeros and the library's end mark come after it. */
+    private int endOfData(int from) throws IOException {
+        int end = Math.max(framedEnd(lastPlace), after(Math.max(from, lastPlace), FILLER_BYTES));
+        for (int at = end; has(at + FRAME_BYTES); at += FRAME_BYTES) {
+            int word = bytes.getInt(at);
+            if (word != 0 && (word != END_OF_FILE || (has(at + 2 * FRAME_BYTES) && bytes.getInt(at + 4) != 0))) {
+                end = at + FRAME_BYTES;
+            }
+        }
+        return end;
+    }
+
+    private void frame(int place, int length, boolean isGood) throws IOException {
+        places.add(place);
+        if (framedEnd(place) != after(place, length) || (isGood && bytes.getInt(place) < length)) {
+            changes.put(place, length);
+        }
+    }
+
+    /** The place to which the frame at a place leads; -1 if that can't be. */
+    private int framedEnd(int place) throws IOException {
+        int length = has(place + FRAME_BYTES) ? bytes.getInt(place) : 0;
+        return length > 0 && length <= size - place ? after(place, length) : -1;
+    }
+
+    private static int after(int place, int length) {
+        return place + FRAME_BYTES + length + 3 & ~3;
+    }
+
+    /** Reads the file up to a place. False if it ends before that. */
+    private boolean has(int end) throws IOException {
+        if (end > bytes.limit() && end <= size) {
+            int wanted = Math.min(size, Math.max(2 * bytes.limit(), Math.max(end, lastPlace) + READ_BYTES));
+            ByteBuffer more = ByteBuffer.allocate(wanted).order(ByteOrder.LITTLE_ENDIAN);
+            more.put(bytes);
+            while (more.position() < wanted) {
+                if (file.read(more.limit(Math.min(wanted, more.position() + READ_BYTES)), more.position()) <= 0) {
+                    throw new IOException("the file became shorter while it was read");
+                }
+            }
+            bytes = more.flip();
+        }
+        return end <= bytes.limit();
+    }
+
+    private boolean write() throws IOException {
+        ByteBuffer header = RollFileHeader.image(places).order(ByteOrder.LITTLE_ENDIAN);
+        for (int at = 0; at < header.limit(); at += Integer.BYTES) {
+            if (header.getInt(at) != bytes.getInt(at)) {
+                changes.put(at, header.getInt(at));
+            }
+        }
+        // No force: a repair that is lost is made again.
+        ByteBuffer word = ByteBuffer.allocate(Integer.BYTES).order(ByteOrder.LITTLE_ENDIAN);
+        for (Map.Entry<Integer, Integer> change : changes.entrySet()) {
+            file.write(word.clear().putInt(0, change.getValue()), change.getKey());
+        }
+        return !changes.isEmpty();
+    }
+}

@@ -1,0 +1,297 @@
+package dev.tidemark.archive.store;
+
+import static dev.tidemark.archive.ArchiveContract.fold;
+import static dev.tidemark.archive.ArchiveContract.ids;
+import static dev.tidemark.archive.ArchiveContract.readAll;
+import static dev.tidemark.archive.Sample.DAY_MS;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import dev.tidemark.archive.ArchiveException;
+import dev.tidemark.archive.ArchiveFiles;
+import dev.tidemark.archive.ArchivePage;
+import dev.tidemark.archive.LongFiles;
+import dev.tidemark.archive.Sample;
+import dev.tidemark.archive.data.DataDirectory;
+import dev.tidemark.archive.data.Disk;
+import dev.tidemark.archive.format.RollFileHeader;
+import dev.tidemark.archive.queue.ExcerptReader;
+import dev.tidemark.event.Erasure;
+import dev.tidemark.event.Event;
+import dev.tidemark.event.id.Gap;
+import dev.tidemark.event.id.Position;
+import dev.tidemark.event.settings.FileBounds;
+import dev.tidemark.support.Seed;
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Random;
+import java.util.Set;
+import java.util.stream.LongStream;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.MethodSource;
+
+/** One flipped bit or one zeroed page in a long file costs only the events that it touches. */
+class LongFileDamageIT {
+    private static final int DAYS = 40;
+
+    private final ArchiveFiles files = new ArchiveFiles();
+    private final List<Event> events = new ArrayList<>();
+    private FileBounds bounds = new FileBounds(4 << 20, 1_000_000);
+    private Path directory;
+    private DataDirectory data;
+
+    /** An excerpt of the long file, with its frame. */
+    private record Place(long start, long end, List<Position> events) {}
+
+    private enum Moment {
+        AFTER_A_STOP,
+        AFTER_A_KILL,
+        WHILE_CLOSED,
+        WHILE_OPEN
+    }
+
+    @BeforeEach
+    void open(@TempDir Path empty) {
+        directory = empty;
+        data = DataDirectory.open(empty.resolve("data"));
+        files.blocks = true;
+        files.longFiles = new LongFiles(data, stream -> bounds);
+    }
+
+    @AfterEach
+    void close() throws IOException {
+        files.close();
+        data.close();
+    }
+
+    static LongStream seeds() {
+        return Seed.range(Seed.count(2));
+    }
+
+    /** Writes blocks, single events, or single events whose frames are 256 bytes apart, so that a wrong length leads to another one. */
+    private List<Place> write(Path root, Random random, boolean isNewest) {
+        StreamArchive archive = files.open(root);
+        int shape = random.nextInt(3);
+        for (int day = 0; day < DAYS; day++) {
+            for (int folds = 1 + random.nextInt(3), ms = 0; folds > 0; folds--) {
+                List<Event> some = new ArrayList<>();
+                for (int i = shape == 0 ? 3 + random.nextInt(6) : 1; i > 0; i--) {
+                    byte[] payload = new byte[shape == 2 ? 186 : random.nextInt(600)];
+                    random.nextBytes(payload);
+                    some.add(Sample.event(Sample.at(day * DAY_MS + ms++, 0), events.size() + some.size() + 1, payload));
+                }
+                fold(archive, some);
+                events.addAll(some);
+            }
+        }
+        List<Place> places = archive.read(List::of, lease -> {
+            List<Place> all = new ArrayList<>();
+            ExcerptReader reader = lease.reader();
+            var unused = reader.find(lease.cycle(0), 0, lease.count(0), excerpt -> {
+                List<Position> ids = new ArrayList<>();
+                excerpt.eachPart(part -> ids.addAll(part.hasEvents() ? List.of(part.key()) : List.of()));
+                return !all.add(new Place(reader.start() - Integer.BYTES, reader.end(), ids));
+            });
+            return all;
+        });
+        bounds = isNewest ? bounds : FileBounds.DAILY;
+        if (!isNewest) {
+            events.addAll(Sample.run(DAYS * DAY_MS, events.size() + 1, 5));
+            fold(archive, events.subList(events.size() - 5, events.size()));
+        }
+        archive.close();
+        return places;
+    }
+
+    @ParameterizedTest
+    @MethodSource("seeds")
+    void damageCostsOnlyWhatItTouches(long seed) throws IOException {
+        Random random = new Random(seed * 7_919);
+        boolean isNewest = seed % 2 == 0;
+        Path sound = directory.resolve("sound");
+        List<Place> places = write(sound, random, isNewest);
+        long end = places.get(places.size() - 1).end;
+        for (int round = 0; round < 30; round++) {
+            Path root = directory.resolve("round-" + round);
+            copy(sound, root, end);
+            Moment moment = Moment.values()[random.nextInt(Moment.values().length)];
+            long at = switch (random.nextInt(7)) {
+                case 0 -> random.nextInt(0x100);
+                case 1 -> 0x80f0 + random.nextInt(0x20 + places.size() / 2);
+                case 2 -> places.get(random.nextInt(places.size())).start + random.nextInt(Integer.BYTES);
+                case 3 -> end - 600 + random.nextInt(620);
+                case 4 -> RollFileHeader.FIRST_EXCERPT_AT + random.nextInt(600);
+                default -> random.nextLong(RollFileHeader.FIRST_EXCERPT_AT, end);
+            };
+            int bit = random.nextInt(3) == 0 ? -1 : random.nextInt(8);
+            String damage = "seed %d, round %d: bit %d at 0x%x of 0x%x %s".formatted(seed, round, bit, at, end, moment);
+            try {
+                tryDamage(root, places, isNewest, moment, at, bit);
+            } catch (AssertionError | RuntimeException e) {
+                throw new AssertionError(damage + ": " + e, e);
+            }
+            Disk.deleteTree(root);
+        }
+    }
+
+    /** Leaves out the holes at the ends of the roll files, which take most of the time. */
+    private static void copy(Path from, Path to, long bytes) throws IOException {
+        try (Stream<Path> all = Files.walk(from)) {
+            for (Path path : all.toList()) {
+                Path copy = to.resolve(from.relativize(path));
+                if (path.toString().endsWith(".cq4")) {
+                    Files.write(copy, ArchiveFiles.read(path, 0, (int) bytes + ArchiveFiles.PAGE));
+                    ArchiveFiles.zero(copy, Files.size(path) - 1, 1);
+                } else {
+                    Files.copy(path, copy);
+                }
+            }
+        }
+    }
+
+    /** @param bit negative for a zeroed page */
+    private void tryDamage(Path root, List<Place> places, boolean isNewest, Moment moment, long at, int bit)
+            throws IOException {
+        Path file = ArchiveFiles.file(root, 0);
+        StreamArchive archive = files.open(root);
+        if (moment == Moment.AFTER_A_KILL) {
+            Files.delete(archive.path().resolve(CleanClose.FILE));
+        } else if (moment != Moment.AFTER_A_STOP) {
+            assertEquals(events.size(), readAll(archive).events().count());
+        }
+        if (moment == Moment.WHILE_CLOSED) {
+            archive.close();
+        }
+        long from = bit < 0 ? at / ArchiveFiles.PAGE * ArchiveFiles.PAGE : at;
+        long to = bit < 0 ? from + ArchiveFiles.PAGE : at + 1;
+        ArchiveFiles.write(
+                file,
+                from,
+                bit < 0
+                        ? new byte[ArchiveFiles.PAGE]
+                        : new byte[] {(byte) (ArchiveFiles.read(file, at, 1)[0] ^ 1 << bit)});
+
+        Set<Position> mayLose = new HashSet<>();
+        places.stream()
+                .filter(place -> place.start < to && place.end > from)
+                .forEach(place -> mayLose.addAll(place.events));
+        // The newest day may be torn, as in a file of its own. The live log has what a crash tears.
+        Position lastDay = Sample.at((DAYS - 1) * DAY_MS, 0);
+        long lastDayAt = places.stream()
+                .filter(place -> place.events.stream().anyMatch(id -> id.isBefore(lastDay)))
+                .mapToLong(Place::end)
+                .max()
+                .orElseThrow();
+        if (isNewest && to > lastDayAt && from < places.get(places.size() - 1).end) {
+            events.stream().map(Event::id).filter(id -> !id.isBefore(lastDay)).forEach(mayLose::add);
+        }
+
+        Position end = archive.prove();
+        assertCostsOnly(mayLose, archive, end);
+        List<Event> next = Sample.run((DAYS + 1) * DAY_MS, events.size() + 1, 4);
+        try {
+            fold(archive, next);
+        } catch (ArchiveException firstTry) {
+            assertEquals(Moment.WHILE_OPEN, moment, firstTry.toString());
+            fold(archive, next);
+        }
+        archive.close();
+        archive = files.open(root);
+        assertCostsOnly(mayLose, archive, end);
+        assertEquals(
+                next.stream().map(Event::id).toList(),
+                ids(archive.read(Sample.at((DAYS + 1) * DAY_MS - 1, 0), Position.MAX, 9, 9_999)));
+        archive.close();
+    }
+
+    /** Reads in small pages, backwards and forwards. */
+    private void assertCostsOnly(Set<Position> mayLose, StreamArchive archive, Position end) {
+        Set<Position> backwards = new HashSet<>();
+        for (Position before = end.next(); before != null; ) {
+            ArchivePage page = archive.readReverse(before, Position.ZERO, 11, 1 << 20);
+            backwards.addAll(ids(page));
+            before = page.more() && page.events().count() > 0 ? page.events().first() : null;
+        }
+        Set<Position> forwards = new HashSet<>();
+        List<Gap> gaps = new ArrayList<>(archive.removed());
+        for (Position after = Position.ZERO; after != null; ) {
+            ArchivePage page = archive.read(after, end, 7, 1 << 20);
+            forwards.addAll(ids(page));
+            gaps.addAll(page.gaps());
+            after = page.more() ? page.events().last() : null;
+        }
+        for (Event event : events) {
+            Position id = event.id();
+            assertTrue(
+                    mayLose.contains(id) || forwards.contains(id),
+                    () -> "a read lacks event " + event.ordinal() + " of " + events.size());
+            assertTrue(
+                    mayLose.contains(id) || backwards.contains(id),
+                    () -> "a tail lacks event " + event.ordinal() + " of " + events.size());
+            assertTrue(
+                    forwards.contains(id)
+                            || id.isAfter(end)
+                            || gaps.stream().anyMatch(gap -> id.isAfter(gap.from()) && !id.isAfter(gap.to())),
+                    () -> "no gap has event " + event.ordinal() + ": " + gaps);
+        }
+    }
+
+    @Test
+    void aDamagedBlockDoesNotKeepErasedBytesInItsFile() throws IOException {
+        Path root = directory.resolve("swept");
+        StreamArchive archive = files.open(root);
+        for (int day = 0; day < 5; day++) {
+            byte[] payload = ("secret of day " + day).getBytes(StandardCharsets.UTF_8);
+            fold(archive, List.of(Sample.event(Sample.at(day * DAY_MS, 0), day + 1, payload)));
+        }
+        archive.close();
+        Path file = ArchiveFiles.file(root, 0);
+        ArchiveFiles.flip(file, ArchiveFiles.find(file, "day 1") + 4);
+
+        sweep(archive, Erasure.NONE.raised(Sample.at(2 * DAY_MS, 0), 3, Sample.at(3 * DAY_MS, 0), Sample.DAY));
+
+        String bytes = new String(ArchiveFiles.read(file, 0, 1 << 20), StandardCharsets.ISO_8859_1);
+        assertEquals(3, bytes.split("secret of day", -1).length);
+        ArchivePage rest = archive.read(Sample.at(2 * DAY_MS, 0), Position.MAX, 9, 9_999);
+        assertEquals(List.of(Sample.at(3 * DAY_MS, 0), Sample.at(4 * DAY_MS, 0)), ids(rest));
+        assertEquals(List.of(), rest.gaps());
+    }
+
+    @Test
+    void aPayloadThatLooksLikeAnExcerptIsNoEvent() {
+        StreamArchive other = files.open(directory.resolve("other"));
+        fold(other, List.of(Sample.event(Sample.at(DAY_MS + 5, 0), 2)));
+        other.close();
+        byte[] inner = ArchiveFiles.read(
+                ArchiveFiles.file(directory.resolve("other"), 1), RollFileHeader.FIRST_EXCERPT_AT - 2, 400);
+        Path root = directory.resolve("outer");
+        StreamArchive archive = files.open(root);
+        fold(archive, Sample.run(0, 1, 1));
+        fold(archive, List.of(Sample.event(Sample.at(DAY_MS + 9, 0), 2, inner)));
+        fold(archive, Sample.run(2 * DAY_MS, 3, 1));
+        archive.close();
+        Path file = ArchiveFiles.file(root, 0);
+        ArchiveFiles.flip(file, ArchiveFiles.find(file, "octet-stream"));
+
+        assertEquals(List.of(Sample.at(0, 0), Sample.at(2 * DAY_MS, 0)), ids(readAll(files.open(root))));
+    }
+
+    static void sweep(StreamArchive archive, Erasure erasure) throws IOException {
+        FolderSweep sweep = archive.sweep(erasure);
+        for (FolderSweep.Next next = sweep.step(); next != FolderSweep.Next.CLOSE; ) {
+            next = next == FolderSweep.Next.SWAP ? sweep.swap() : sweep.step();
+        }
+        assertEquals("", sweep.trouble());
+        sweep.close();
+    }
+}

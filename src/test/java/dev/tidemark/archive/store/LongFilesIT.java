@@ -1,0 +1,199 @@
+package dev.tidemark.archive.store;
+
+import static dev.tidemark.archive.ArchiveContract.fold;
+import static dev.tidemark.archive.ArchiveContract.ids;
+import static dev.tidemark.archive.ArchiveContract.readAll;
+import static dev.tidemark.archive.Sample.DAY_MS;
+import static org.junit.jupiter.api.Assertions.assertArrayEquals;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertNull;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import dev.tidemark.archive.ArchiveFiles;
+import dev.tidemark.archive.ArchivePage;
+import dev.tidemark.archive.LongFiles;
+import dev.tidemark.archive.Sample;
+import dev.tidemark.archive.check.ArchiveCheck;
+import dev.tidemark.archive.data.DataDirectory;
+import dev.tidemark.event.CheckProgress;
+import dev.tidemark.event.Erasure;
+import dev.tidemark.event.Event;
+import dev.tidemark.event.Finding;
+import dev.tidemark.event.StoredFormat;
+import dev.tidemark.event.id.OrdinalRange;
+import dev.tidemark.event.id.Position;
+import dev.tidemark.event.settings.FileBounds;
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Random;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Roll files of several days. */
+class LongFilesIT {
+    private final ArchiveFiles files = new ArchiveFiles();
+    private final List<Event> events = new ArrayList<>();
+    private FileBounds bounds = new FileBounds(4 << 20, 1_000_000);
+    private DataDirectory data;
+    private Path root;
+    private StreamArchive archive;
+
+    @BeforeEach
+    void open(@TempDir Path directory) {
+        data = DataDirectory.open(directory);
+        root = data.archive();
+        files.blocks = true;
+        files.longFiles = new LongFiles(data, stream -> bounds);
+        archive = files.open(root);
+    }
+
+    @AfterEach
+    void close() throws IOException {
+        files.close();
+        data.close();
+    }
+
+    /** Folds five events of 200 random bytes on each day. */
+    private void days(int from, int to) {
+        for (int day = from; day < to; day++) {
+            List<Event> some = new ArrayList<>();
+            for (int i = 0; i < 5; i++) {
+                byte[] payload = new byte[200];
+                new Random(events.size() + i).nextBytes(payload);
+                some.add(Sample.event(Sample.at(day * DAY_MS + i, 0), events.size() + i + 1, payload));
+            }
+            fold(archive, some);
+            events.addAll(some);
+        }
+    }
+
+    private List<String> rollFiles() {
+        return ArchiveFiles.rollFiles(root, StreamArchiveIT.RECORD);
+    }
+
+    private List<String> namesOf(int... days) {
+        return Arrays.stream(days)
+                .mapToObj(day -> ArchiveFiles.file(root, day).getFileName().toString())
+                .toList();
+    }
+
+    private void assertWhole() {
+        archive.close();
+        archive = files.open(root);
+        ArchivePage all = readAll(archive);
+        assertEquals(events.stream().map(Event::id).toList(), ids(all));
+        assertEquals(List.of(), all.gaps());
+        try (ArchiveCheck check = archive.check()) {
+            CheckProgress progress;
+            do {
+                progress = check.next();
+                assertEquals(
+                        List.of(),
+                        progress.findings().stream().filter(Finding::isDamage).toList());
+            } while (!progress.end());
+        }
+    }
+
+    @Test
+    void theFormatBeginsWithTheFirstFileThatTakesASecondDay() {
+        days(0, 1);
+        assertEquals(1, data.format());
+        assertNull(archive.oldestLongFile());
+        days(1, 100);
+        assertEquals(StoredFormat.LONG_FILES, data.format());
+        assertEquals(namesOf(0), rollFiles());
+        assertEquals(new LongFiles.Extent(Sample.DAY, Sample.at(99 * DAY_MS + 4, 0)), archive.oldestLongFile());
+        assertWhole();
+    }
+
+    @Test
+    void readsLeaveASoundFileAsItIs() {
+        days(0, 100);
+        byte[] before = ArchiveFiles.read(ArchiveFiles.file(root, 0), 0, 1 << 20);
+        assertWhole();
+        assertArrayEquals(before, ArchiveFiles.read(ArchiveFiles.file(root, 0), 0, 1 << 20));
+    }
+
+    @Test
+    void aFileEndsAtItsSizeAndWithItsSpan() {
+        bounds = new FileBounds(5_000, 1_000_000);
+        days(0, 7);
+        assertEquals(namesOf(0, 3, 6), rollFiles());
+        // Day 9 begins a span.
+        bounds = new FileBounds(4 << 20, 10);
+        days(7, 21);
+        assertEquals(namesOf(0, 3, 6, 9, 19), rollFiles());
+        bounds = FileBounds.DAILY;
+        days(21, 23);
+        assertEquals(namesOf(0, 3, 6, 9, 19, 21, 22), rollFiles());
+        assertWhole();
+    }
+
+    @Test
+    void aFileWithoutTheIndexForBlocksTakesNoFurtherDay() {
+        bounds = FileBounds.DAILY;
+        files.blocks = false;
+        days(0, 2);
+        bounds = new FileBounds(4 << 20, 1_000_000);
+        days(2, 10);
+        assertEquals(namesOf(0, 1, 2), rollFiles());
+        assertWhole();
+    }
+
+    @Test
+    void aLossBeginsNoFile() {
+        days(0, 5);
+        archive.appendMissing(0, new OrdinalRange(26, 26), true, archive.watermark(), Sample.at(9 * DAY_MS, 0));
+        archive.force();
+        archive.publish(archive.watermark());
+        assertEquals(namesOf(0), rollFiles());
+        assertEquals(1, archive.count().lost());
+    }
+
+    @Test
+    void aLateLimitOfSizeTakesALongFileOnlyOnceTheOthersHaveNineTenthsOfIt() {
+        days(0, 300);
+        bounds = new FileBounds(20_000, 1_000_000);
+        int day = 300;
+        while (archive.earliest().equals(Sample.at(0, 0))) {
+            days(day, ++day);
+            var unused = archive.prune(Position.ZERO, 200_000, 0, Position.MAX);
+            assertTrue(archive.bytes() >= 180_000 && day < 400, archive.bytes() + " bytes on day " + day);
+        }
+        assertEquals(Sample.at(300 * DAY_MS, 0), archive.earliest());
+        assertTrue(archive.bytes() <= 200_000);
+    }
+
+    @Test
+    void theSizeIsThatOnTheDisk() throws Exception {
+        bounds = FileBounds.DAILY;
+        days(0, 20);
+        bounds = new FileBounds(4 << 20, 1_000_000);
+        days(20, 120);
+        assertSizeIsTrue();
+        var unused = archive.prune(Sample.at(10 * DAY_MS, 0), Long.MAX_VALUE, 0, Position.MAX);
+        assertSizeIsTrue();
+        LongFileDamageIT.sweep(archive, Erasure.NONE.with(events.get(200).id(), Sample.DAY));
+        assertSizeIsTrue();
+    }
+
+    private void assertSizeIsTrue() throws Exception {
+        long reported = archive.bytes();
+        archive.close();
+        Process du = new ProcessBuilder("du", "-sk", archive.path().getParent().toString()).start();
+        long used =
+                Long.parseLong(new String(du.getInputStream().readAllBytes(), StandardCharsets.UTF_8).split("\\s")[0])
+                        << 10;
+        // The tests' own file system may give directories no blocks.
+        assertEquals(used, reported, 12_000 + 2_048.0 * rollFiles().size());
+        archive = files.open(root);
+        archive.open();
+        assertEquals(reported, archive.bytes(), 4);
+    }
+}

@@ -1,0 +1,162 @@
+package dev.tidemark.simulation;
+
+import static dev.tidemark.event.settings.FileBounds.DAY_MS;
+import static dev.tidemark.simulation.Plan.Kind.CLUSTER;
+import static dev.tidemark.simulation.Plan.Kind.SERVER;
+import static dev.tidemark.simulation.Plan.Kind.SERVER_WITH_TIER;
+import static dev.tidemark.simulation.ShardScene.FOLDERS;
+import static dev.tidemark.simulation.ShardScene.play;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import dev.tidemark.archive.LongFiles;
+import dev.tidemark.event.id.Position;
+import dev.tidemark.simulation.machine.World;
+import dev.tidemark.support.Seed;
+import dev.tidemark.support.build.Slow;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.stream.LongStream;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.MethodSource;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** Long files and long segments in real nodes. */
+@Slow
+class AgingFleetTest {
+    private static final String YOUNG = "archive.young_bytes=1KiB memory.idle_after=1s";
+
+    static LongStream seeds() {
+        return Seed.range(Seed.count(3));
+    }
+
+    @ParameterizedTest(name = "-Dtidemark.seed={0}")
+    @MethodSource("seeds")
+    void eventsStayAsLongAsTheirLimitsSay(long seed) throws Exception {
+        World world = Seeds.newWorld(seed);
+        Plan.Kind kind = List.of(SERVER, SERVER_WITH_TIER, CLUSTER).get((int) (seed % 3));
+        String settings =
+                "memory.idle_after=1s erase_within=8s tier.max_lag=6s archive.young_bytes=%s archive.file_bytes=%s %s"
+                        .formatted(
+                                world.oneOf(List.of("1KiB", "1KiB", "auto", "none")),
+                                world.oneOf(Plan.FILE_BYTES),
+                                kind != SERVER && world.oneIn(2) ? "tier.local_max_age=2d" : "");
+        play(world, kind, settings, scene -> new AgingFleet(scene).run(25));
+    }
+
+    /** Archives an event of 400 bytes at noon of each day, and ends on the last of them. */
+    private static List<String> days(ShardScene s, int count) throws IOException {
+        List<String> events = new ArrayList<>();
+        for (int day = 0; day < count; day++) {
+            suspend(s, DAY_MS * 3 / 2 - s.world.time.wallMs() % DAY_MS);
+            events.add(s.world.random.longs(20).boxed().toList().toString());
+            s.archive("s", events.get(day));
+            s.run(s.site.plan.hasTier() ? 3_000 : 600);
+        }
+        return events;
+    }
+
+    private static void suspend(ShardScene s, long ms) throws IOException {
+        s.site.trouble(ms);
+        s.site.processes.forEach(process -> process.machine.pause());
+        s.world.time.run(ms);
+        s.site.processes.forEach(process -> process.machine.wake());
+        s.run(1_000);
+    }
+
+    private static long daysKept(ShardScene s) {
+        return (s.world.time.wallMs() - s.read("s").byId().firstKey().ms()) / DAY_MS;
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {FOLDERS, YOUNG})
+    void aLateLimitOfAgeHoldsAtOnceAndWhileNobodyUsesTheStream(String settings) throws Exception {
+        play(SERVER, settings, s -> {
+            s.assertWhole("s", days(s, 45));
+            assertEquals(1, AgingFleet.rollFiles(s, "s"));
+            s.create("s", Map.of("archive_max_age", "30d"));
+            s.run(15_000);
+            assertEquals(30, daysKept(s));
+
+            s.run(10_000);
+            suspend(s, 10 * DAY_MS);
+            s.run(15_000);
+            Position erased = s.kept("s").erasure().through();
+            assertEquals(31, (s.world.time.wallMs() - erased.ms()) / DAY_MS);
+            assertEquals(30, daysKept(s));
+        });
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {FOLDERS, YOUNG})
+    void aLimitFromTheFirstDayLeavesFewFilesAndSegmentsAndErasesNothing(String settings) throws Exception {
+        play(SERVER_WITH_TIER, settings + " tier.max_lag=1s fold_max_lag=1s", s -> {
+            s.create("s", Map.of("archive_max_age", "30d", "live_max_age", "1s"));
+            days(s, 45);
+            // Replaced segments stay for a while.
+            s.run(400_000);
+            long segments = s.objects("s/s/").keySet().stream()
+                    .filter(name -> name.endsWith(".seg"))
+                    .count();
+            assertEquals(11, AgingFleet.rollFiles(s, "s"), 1);
+            assertEquals(11, segments, 1);
+            assertEquals(31.5, daysKept(s), 1.5);
+            assertTrue(s.kept("s").erasure().isEmpty());
+            // The bucket has events, not files, so an earlier release reads it.
+            assertEquals(Map.of(), s.objects("owner/needs-a-newer-version_format-11"));
+        });
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"archive_max_age=30d", "archive_max_bytes=1KiB", "none=none"})
+    void aStreamWhoseFilesMustStayStaysIdle(String limit) throws Exception {
+        play(SERVER_WITH_TIER, YOUNG + " archive.file_bytes=8KiB tier.max_lag=1s tier.local_max_age=10d", s -> {
+            days(s, 20);
+            String[] setting = limit.split("=", 2);
+            s.create("s", setting[0].equals("none") ? Map.of() : Map.of(setting[0], setting[1]));
+            for (long days : new long[] {0, 60}) {
+                suspend(s, days * DAY_MS);
+                s.run(60_000);
+                s.awaitIdle("s");
+                assertFalse(
+                        s.world.time.runUntil(() -> !s.kept("s").isIdle(), 60_000), "it wakes " + days + " days later");
+            }
+        });
+    }
+
+    @Test
+    void dataOfAnEarlierReleaseKeepsDailyFilesUntilASizeIsSet() throws Exception {
+        play(SERVER, FOLDERS, s -> {
+            s.stop();
+            Files.delete(s.directory().resolve(LongFiles.BY_DEFAULT));
+            s.start();
+            List<String> events = days(s, 3);
+            assertEquals(3, AgingFleet.rollFiles(s, "s"));
+            assertFalse(s.figures().archive().longFiles().mayExist());
+
+            s.settings.put("archive.file_bytes", "4MiB");
+            s.stopAndStart();
+            events.addAll(days(s, 5));
+            assertEquals(3, AgingFleet.rollFiles(s, "s"));
+            assertTrue(s.figures().archive().longFiles().mayExist());
+            s.assertWhole("s", events);
+        });
+    }
+
+    @Test
+    void theMetricsKnowTheSizeOfAFolderThatIsNotOpen() throws Exception {
+        play(SERVER, FOLDERS, s -> {
+            days(s, 5);
+            long bytes = s.figures().archive().bytes(s.kept("s").id());
+            s.awaitTrim("s");
+            s.stopAndStart();
+            s.run(15_000);
+            assertEquals(bytes, s.figures().archive().bytes(s.kept("s").id()), 1_000);
+        });
+    }
+}
