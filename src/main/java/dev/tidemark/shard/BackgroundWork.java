@@ -107,7 +107,7 @@ public final class BackgroundWork {
     }
 
     /** Completes when no task is on a worker any more, or after some seconds. So a stop interrupts none. */
-    Future<?> ended() {
+    public Future<?> ended() {
         return Future.any(Future.join(List.copyOf(underWay)), vertx.timer(END_MS));
     }
 }

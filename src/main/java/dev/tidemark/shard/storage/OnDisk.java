@@ -392,7 +392,12 @@ public class OnDisk implements Storage {
 
         @Override
         public Future<Void> prepare(LiveStream stream, Position lostThrough) {
-            return store.rest(stream.id(), lostThrough);
+            // No entry may follow the last upload of a stop.
+            return ground.work().isStopping()
+                    ? Future.failedFuture("the shard stops")
+                    : ground.work()
+                            .awaited(store.rest(stream.id(), lostThrough))
+                            .mapEmpty();
         }
 
         @Override

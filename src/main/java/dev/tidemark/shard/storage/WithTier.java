@@ -211,7 +211,9 @@ public class WithTier extends OnDisk {
     @Override
     Future<Boolean> foldLast(LastFold last, long timeoutMs) {
         Future<Boolean> folded = last.ofAllStreams(timeoutMs);
-        return stop.copyRest(folded, timeoutMs).transform(copied -> folded);
+        // A move, rest or compaction under way still writes, and the stop leaves its mark only if the tier has that.
+        Future<?> written = folded.transform(ended -> ground.work().ended());
+        return stop.copyRest(written, timeoutMs).transform(copied -> folded);
     }
 
     @Override
