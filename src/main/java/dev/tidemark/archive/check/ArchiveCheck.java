@@ -4,9 +4,11 @@ import dev.tidemark.archive.Archive;
 import dev.tidemark.archive.StreamCheck;
 import dev.tidemark.archive.data.Disk;
 import dev.tidemark.archive.format.ArchiveTotals;
+import dev.tidemark.archive.format.EarlierDays;
 import dev.tidemark.archive.format.RollFileHeader;
 import dev.tidemark.archive.format.RollFiles;
 import dev.tidemark.archive.queue.ArchiveFolder;
+import dev.tidemark.archive.queue.FrameRepair;
 import dev.tidemark.archive.store.OpenFiles;
 import dev.tidemark.archive.store.Pruning;
 import dev.tidemark.archive.store.Recovery;
@@ -199,6 +201,20 @@ public final class ArchiveCheck implements StreamCheck {
         }
     }
 
+    private long newestDay(CheckedFiles.Start start) throws IOException {
+        EarlierDays days = new EarlierDays(folder.rule(), start.cycle());
+        if (folder.rule().allowsLongFiles() && start.bytes() <= FrameRepair.FILE_BYTES_MAX) {
+            try (RollFileScan all = new RollFileScan(folder.file(start.cycle()), excerptBytesMax)) {
+                for (var found = all.read(); found != RollFileScan.Found.END; found = all.read()) {
+                    if (found == RollFileScan.Found.EXCERPT) {
+                        days.take(all.excerpt, all.number);
+                    }
+                }
+            }
+        }
+        return days.forced();
+    }
+
     /** Checks one excerpt of a file, or its beginning or end. */
     private void step(CheckedFiles.Start start) {
         try {
@@ -206,7 +222,11 @@ public final class ArchiveCheck implements StreamCheck {
             if (open == null) {
                 filesSeen++;
                 scan = new RollFileScan(folder.file(start.cycle()), excerptBytesMax);
-                rules.begin(start, scan.header.spacing() != RollFileHeader.SPACING, () -> firstUnforced(start));
+                rules.begin(
+                        start,
+                        scan.header.spacing() != RollFileHeader.SPACING,
+                        () -> firstUnforced(start),
+                        () -> newestDay(start));
             } else if (proven.isBefore(start.content(), open.next)) {
                 rules.endOfFile(open, false);
                 closeFile(start);

@@ -136,8 +136,11 @@ public final class CheckRules {
         long first() throws IOException;
     }
 
-    /** @param forBlocks true if the file was made for blocks */
-    void begin(Start start, boolean forBlocks, Unforced unforced) throws IOException {
+    /**
+     * @param forBlocks true if the file was made for blocks
+     * @param newestDay finds the start of a long file's newest day; 0 in another file
+     */
+    void begin(Start start, boolean forBlocks, Unforced unforced, Unforced newestDay) throws IOException {
         hasBlocks |= forBlocks;
         file = start;
         again = before != RollFiles.NONE && before == start.content();
@@ -146,7 +149,7 @@ public final class CheckRules {
         firstUnproven = Long.MAX_VALUE;
         if (start.content() == newest && proven.by() != ProvenEnd.By.SERVER) {
             boolean marked = proven.cycle() == newest;
-            firstUnproven = marked ? proven.count() : unforced.first();
+            firstUnproven = Math.max(marked ? proven.count() : unforced.first(), newestDay.first());
         }
         if (!start.headerGood()) {
             String what = "has another header than was written; what follows could still be read";

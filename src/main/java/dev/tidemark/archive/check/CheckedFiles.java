@@ -114,14 +114,21 @@ final class CheckedFiles {
     private Start start(int cycle, RollFileScan scan, long size, boolean headerGood) throws IOException {
         ArchiveTotals before = new ArchiveTotals();
         int content = cycle;
+        boolean lacksStart = false;
         for (int i = 0; i < FIRST_EVENT_WITHIN; i++) {
             RollFileScan.Found found = scan.read();
             Excerpt excerpt = scan.excerpt;
             if (found == RollFileScan.Found.END) {
                 break;
+            } else if (found == RollFileScan.Found.DAMAGED) {
+                lacksStart |= scan.number == 0;
             } else if (found == RollFileScan.Found.EXCERPT && excerpt.hasEvents()) {
                 // Older files don't tell their cycle. Their events do.
                 content = folder.rule().idsTellTime() ? folder.files().cycleOf(excerpt.key()) : cycle;
+                // Damage may have taken the first days of a long file.
+                boolean mayBeLong =
+                        folder.rule().allowsLongFiles() && scan.header.spacing() == RollFileHeader.SPACING_OF_BLOCKS;
+                content = lacksStart && mayBeLong ? Math.min(content, cycle) : content;
                 break;
             } else if (found == RollFileScan.Found.EXCERPT && excerpt.isWaypoint() && scan.number == 0) {
                 before.read(excerpt, 0);

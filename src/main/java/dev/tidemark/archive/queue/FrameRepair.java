@@ -31,7 +31,7 @@ public final class FrameRepair {
     public static final int FILLER_BYTES = 4;
 
     /** No long file is larger. Excerpts without events may exceed its bound. */
-    static final int FILE_BYTES_MAX = FileBounds.BYTES_MAX + (2 << 20);
+    public static final int FILE_BYTES_MAX = FileBounds.BYTES_MAX + (2 << 20);
 
     private static final int FRAME_BYTES = Integer.BYTES;
     private static final int END_OF_FILE = 0xc000_0000;
@@ -152,8 +152,21 @@ public final class FrameRepair {
         return 0;
     }
 
-    /** Frames a damaged part as so many excerpts, and as one at least. */
+    /**
+     * Frames a damaged part as so many excerpts, and as one at least. Its own frames stay if they fit.
+     *
+     * @param excerpts 0 or less if the number isn't known
+     */
     private void lost(int from, int to, long excerpts) throws IOException {
+        List<Integer> framed = new ArrayList<>();
+        int end = from;
+        for (; end > 0 && end < to; end = framedEnd(end)) {
+            framed.add(end);
+        }
+        if (end == to && (excerpts <= 0 || excerpts == framed.size())) {
+            places.addAll(framed);
+            return;
+        }
         int at = from;
         for (long left = excerpts; left > 1 && after(after(at, FILLER_BYTES), FILLER_BYTES) <= to; left--) {
             frame(at, FILLER_BYTES, false);

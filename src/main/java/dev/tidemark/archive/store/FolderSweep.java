@@ -129,10 +129,16 @@ public final class FolderSweep {
         goTo(cycle + 1);
     }
 
-    /** A damaged index could hide the last excerpts of a file, and the copy would lose them. */
+    /**
+     * A damaged index could hide the last excerpts of a file, and the copy would lose them. The count of an older long file needs no such
+     * proof, because it follows a {@link FrameRepair}.
+     */
     private void checkEnd(FileLease lease, int file) {
         Excerpt last = original(lease, file, lease.count(file) - 1);
-        if (last != null && !last.key().equals(lease.last(file))) {
+        if (last == null || (!lease.isNewest(file) && folder.rule().isLong(cycle, last.key()))) {
+            return;
+        }
+        if (!last.key().equals(lease.last(file))) {
             throw new ArchiveException(ArchiveException.Kind.DAMAGED, "the next file doesn't continue this one");
         }
     }

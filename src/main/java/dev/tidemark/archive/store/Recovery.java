@@ -3,6 +3,7 @@ package dev.tidemark.archive.store;
 import com.google.errorprone.annotations.CanIgnoreReturnValue;
 import dev.tidemark.archive.data.Disk;
 import dev.tidemark.archive.format.ArchiveTotals;
+import dev.tidemark.archive.format.EarlierDays;
 import dev.tidemark.archive.format.Excerpt;
 import dev.tidemark.archive.format.RollFileHeader;
 import dev.tidemark.archive.format.RollFiles;
@@ -197,35 +198,21 @@ public final class Recovery {
         return end;
     }
 
-    /**
-     * Number of excerpts that were forced: {@code least}, or more if {@link #knownForced} is among the later ones. In a long file, a
-     * readable event proves that all earlier days were forced.
-     */
+    /** Number of excerpts that were forced: {@code least}, or more if {@link #knownForced} or {@link EarlierDays} prove that. */
     private long forced(RollFileReader reader, int cycle, long least, long indexed) {
         if (knownForced.equals(Position.ZERO) && !folder.rule().allowsLongFiles()) {
             return least;
         }
-        class Walk {
-            long forced = least;
-            /** The day of the last good excerpt, and the number after that excerpt. */
-            int day = cycle;
-
-            long afterLast = least;
-
-            boolean take(Excerpt excerpt) {
-                if (excerpt.hasEvents() && excerpt.compareKey(knownForced) <= 0) {
-                    forced = reader.number() + 1;
-                } else if (excerpt.hasEvents() && folder.rule().isLong(day, excerpt.firstKey())) {
-                    forced = afterLast;
-                }
-                day = folder.rule().lastCycleOf(cycle, excerpt.key());
-                afterLast = reader.number() + 1;
-                return false;
+        EarlierDays days = new EarlierDays(folder.rule(), cycle);
+        long[] known = {least};
+        var unused = reader.find(cycle, least, indexed, excerpt -> {
+            if (excerpt.hasEvents() && excerpt.compareKey(knownForced) <= 0) {
+                known[0] = reader.number() + 1;
             }
-        }
-        Walk walk = new Walk();
-        var unused = reader.find(cycle, least, indexed, walk::take);
-        return walk.forced;
+            days.take(excerpt, reader.number());
+            return false;
+        });
+        return Math.max(known[0], days.forced());
     }
 
     /**

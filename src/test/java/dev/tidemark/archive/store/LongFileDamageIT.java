@@ -4,7 +4,9 @@ import static dev.tidemark.archive.ArchiveContract.fold;
 import static dev.tidemark.archive.ArchiveContract.ids;
 import static dev.tidemark.archive.ArchiveContract.readAll;
 import static dev.tidemark.archive.Sample.DAY_MS;
+import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.tidemark.archive.ArchiveException;
@@ -12,12 +14,15 @@ import dev.tidemark.archive.ArchiveFiles;
 import dev.tidemark.archive.ArchivePage;
 import dev.tidemark.archive.LongFiles;
 import dev.tidemark.archive.Sample;
+import dev.tidemark.archive.check.ArchiveCheck;
 import dev.tidemark.archive.data.DataDirectory;
 import dev.tidemark.archive.data.Disk;
 import dev.tidemark.archive.format.RollFileHeader;
 import dev.tidemark.archive.queue.ExcerptReader;
+import dev.tidemark.event.CheckProgress;
 import dev.tidemark.event.Erasure;
 import dev.tidemark.event.Event;
+import dev.tidemark.event.Finding;
 import dev.tidemark.event.id.Gap;
 import dev.tidemark.event.id.Position;
 import dev.tidemark.event.settings.FileBounds;
@@ -38,7 +43,9 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.MethodSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** One flipped bit or one zeroed page in a long file costs only the events that it touches. */
 class LongFileDamageIT {
@@ -286,12 +293,143 @@ class LongFileDamageIT {
         assertEquals(List.of(Sample.at(0, 0), Sample.at(2 * DAY_MS, 0)), ids(readAll(files.open(root))));
     }
 
+    /** Folds one event a day, which names its day, and closes the archive. */
+    private void days(StreamArchive archive, int from, int to) {
+        for (int day = from; day < to; day++) {
+            byte[] payload = ("secret of day " + day + ".").getBytes(StandardCharsets.UTF_8);
+            events.add(Sample.event(Sample.at(day * DAY_MS, 0), day + 1, payload));
+            fold(archive, events.subList(events.size() - 1, events.size()));
+        }
+        archive.close();
+    }
+
+    private static void spoil(Path file, String text) {
+        ArchiveFiles.flip(file, ArchiveFiles.find(file, text));
+    }
+
+    private static List<Finding> damage(ArchiveCheck check) {
+        List<Finding> all = new ArrayList<>();
+        try (check) {
+            CheckProgress progress;
+            do {
+                progress = check.next();
+                progress.findings().stream().filter(Finding::isDamage).forEach(all::add);
+            } while (!progress.end());
+        }
+        return all;
+    }
+
+    @Test
+    void aZeroedHeaderCostsNothing() {
+        Path root = data.archive();
+        days(files.open(root), 0, 5);
+        ArchiveFiles.zero(ArchiveFiles.file(root, 0), 0, ArchiveFiles.PAGE);
+
+        ArchivePage all = readAll(files.open(root));
+        assertEquals(events.stream().map(Event::id).toList(), ids(all));
+        assertEquals(List.of(), all.gaps());
+    }
+
+    @Test
+    void afterAKillAnEarlierDayIsNoTornEnd() throws IOException {
+        Path root = data.archive();
+        days(files.open(root), 0, 5);
+        Files.delete(ArchiveFiles.file(root, 0).resolveSibling(CleanClose.FILE));
+        spoil(ArchiveFiles.file(root, 0), "day 1.");
+
+        events.remove(1);
+        ArchivePage all = readAll(files.open(root));
+        assertEquals(events.stream().map(Event::id).toList(), ids(all));
+        assertEquals(1, all.gaps().size());
+    }
+
+    @ParameterizedTest
+    @CsvSource({"day 3., false, true", "day 3., true, true", "day 5., false, false", "day 5., true, false"})
+    void aCheckAfterAKillDoubtsOnlyTheNewestDay(String spoiled, boolean hasOlderMarker, boolean isDamage)
+            throws IOException {
+        Path root = data.archive();
+        Path marker = ArchiveFiles.file(root, 0).resolveSibling(CleanClose.FILE);
+        days(files.open(root), 0, 2);
+        byte[] older = Files.readAllBytes(marker);
+        days(files.open(root), 2, 6);
+        Files.delete(marker);
+        if (hasOlderMarker) {
+            Files.write(marker, older);
+        }
+        spoil(ArchiveFiles.file(root, 0), spoiled);
+
+        List<Finding> found = damage(ArchiveCheck.of(root, StreamArchiveIT.RECORD));
+        assertEquals(isDamage, !found.isEmpty(), found::toString);
+    }
+
+    @Test
+    void aFileWithoutItsFirstDayIsNotCalledRenamed() {
+        Path root = data.archive();
+        days(files.open(root), 0, 5);
+        Path file = ArchiveFiles.file(root, 0);
+        ArchiveFiles.flip(file, RollFileHeader.FIRST_EXCERPT_AT + 40);
+        spoil(file, "day 0.");
+
+        List<Finding> found = damage(files.open(root).check());
+        assertFalse(found.isEmpty());
+        assertTrue(found.stream().noneMatch(one -> one.kind() == Finding.Kind.SWAPPED), found::toString);
+    }
+
+    /** Readers hold numbers, so a repair that changed them would let a reader pass an event. */
+    @Test
+    void holesNearEachOtherLeaveAllNumbersAsTheyAre() throws IOException {
+        Path root = data.archive();
+        days(files.open(root), 0, 30);
+        Path file = ArchiveFiles.file(root, 0);
+        ArchiveFiles.flip(file, ArchiveFiles.find(file, "day 1.") + 60);
+        spoil(file, "day 1.");
+        spoil(file, "day 4.");
+        StreamArchive archive = files.open(root);
+        for (int erased : new int[] {20, 21}) {
+            byte[] before = ArchiveFiles.read(file, 0, 1 << 20);
+            assertEquals(2, readAll(archive).gaps().size());
+            assertArrayEquals(before, ArchiveFiles.read(file, 0, 1 << 20));
+            sweep(archive, Erasure.NONE.with(events.get(erased).id(), Sample.DAY));
+            archive.close();
+            archive = files.open(root);
+        }
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void aFaultOfTheNextFileDoesNotKeepErasedBytes(boolean isMissing) throws IOException {
+        Path root = data.archive();
+        days(files.open(root), 0, 5);
+        bounds = FileBounds.DAILY;
+        days(files.open(root), 5, 7);
+        if (isMissing) {
+            Files.delete(ArchiveFiles.file(root, 5));
+        } else {
+            ArchiveFiles.flip(ArchiveFiles.file(root, 5), RollFileHeader.FIRST_EXCERPT_AT + 40);
+        }
+        StreamArchive archive = files.open(root);
+        List<Gap> gaps = readAll(archive).gaps();
+
+        FolderSweep sweep = archive.sweep(Erasure.NONE.with(events.get(2).id(), Sample.DAY));
+        finish(sweep);
+
+        String bytes =
+                new String(ArchiveFiles.read(ArchiveFiles.file(root, 0), 0, 1 << 20), StandardCharsets.ISO_8859_1);
+        assertFalse(bytes.contains("day 2."));
+        assertTrue(bytes.contains("day 4."));
+        assertEquals(gaps, readAll(archive).gaps());
+    }
+
     static void sweep(StreamArchive archive, Erasure erasure) throws IOException {
         FolderSweep sweep = archive.sweep(erasure);
+        finish(sweep);
+        assertEquals("", sweep.trouble());
+        sweep.close();
+    }
+
+    private static void finish(FolderSweep sweep) throws IOException {
         for (FolderSweep.Next next = sweep.step(); next != FolderSweep.Next.CLOSE; ) {
             next = next == FolderSweep.Next.SWAP ? sweep.swap() : sweep.step();
         }
-        assertEquals("", sweep.trouble());
-        sweep.close();
     }
 }

@@ -4,6 +4,7 @@ import static dev.tidemark.archive.ArchiveContract.fold;
 import static dev.tidemark.archive.ArchiveContract.ids;
 import static dev.tidemark.archive.ArchiveContract.readAll;
 import static dev.tidemark.archive.Sample.DAY_MS;
+import static dev.tidemark.archive.Sample.slices;
 import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNull;
@@ -13,8 +14,11 @@ import dev.tidemark.archive.ArchiveFiles;
 import dev.tidemark.archive.ArchivePage;
 import dev.tidemark.archive.LongFiles;
 import dev.tidemark.archive.Sample;
+import dev.tidemark.archive.Trees;
 import dev.tidemark.archive.check.ArchiveCheck;
 import dev.tidemark.archive.data.DataDirectory;
+import dev.tidemark.archive.data.Disk;
+import dev.tidemark.archive.format.RollFileHeader;
 import dev.tidemark.event.CheckProgress;
 import dev.tidemark.event.Erasure;
 import dev.tidemark.event.Event;
@@ -30,6 +34,7 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Random;
+import java.util.concurrent.atomic.AtomicReference;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -62,15 +67,19 @@ class LongFilesIT {
     /** Folds five events of 200 random bytes on each day. */
     private void days(int from, int to) {
         for (int day = from; day < to; day++) {
-            List<Event> some = new ArrayList<>();
-            for (int i = 0; i < 5; i++) {
-                byte[] payload = new byte[200];
-                new Random(events.size() + i).nextBytes(payload);
-                some.add(Sample.event(Sample.at(day * DAY_MS + i, 0), events.size() + i + 1, payload));
-            }
-            fold(archive, some);
-            events.addAll(some);
+            fold(archive, next(day, 5));
         }
+    }
+
+    private List<Event> next(int day, int count) {
+        List<Event> some = new ArrayList<>();
+        for (int i = 0; i < count; i++) {
+            byte[] payload = new byte[200];
+            new Random(events.size() + i).nextBytes(payload);
+            some.add(Sample.event(Sample.at(day * DAY_MS + i, 0), events.size() + i + 1, payload));
+        }
+        events.addAll(some);
+        return some;
     }
 
     private List<String> rollFiles() {
@@ -118,6 +127,48 @@ class LongFilesIT {
         byte[] before = ArchiveFiles.read(ArchiveFiles.file(root, 0), 0, 1 << 20);
         assertWhole();
         assertArrayEquals(before, ArchiveFiles.read(ArchiveFiles.file(root, 0), 0, 1 << 20));
+    }
+
+    @Test
+    void readsLeaveAFullFileAsItIsAlsoAfterASweep() throws IOException {
+        for (int day = 0; rollFiles().size() < 2; day++) {
+            fold(archive, next(day, 1_500));
+        }
+        Path file = ArchiveFiles.file(root, 0);
+        for (int erased : new int[] {7, 8}) {
+            byte[] before = ArchiveFiles.read(file, 0, 5 << 20);
+            assertWhole();
+            assertArrayEquals(before, ArchiveFiles.read(file, 0, 5 << 20));
+            LongFileDamageIT.sweep(archive, Erasure.NONE.with(events.get(erased).id(), Sample.DAY));
+        }
+    }
+
+    /** One fold brings two days. The power goes before its force, and takes one page of those that weren't forced. */
+    @Test
+    void aPowerLossTearsOnlyTheNewestDay(@TempDir Path image) {
+        Path file = ArchiveFiles.file(root, 0);
+        AtomicReference<byte[]> forced = new AtomicReference<>();
+        archive = files.open(root, new Disk() {
+            @Override
+            public void force(Path same) {
+                forced.set(ArchiveFiles.read(file, 0, 1 << 20));
+            }
+        });
+        days(0, 1);
+        archive.append(slices(next(1, 100)));
+        archive.append(slices(next(2, 100)));
+        int changed = RollFileHeader.FIRST_EXCERPT_AT;
+        byte[] written = ArchiveFiles.read(file, 0, 1 << 20);
+        changed += Arrays.mismatch(forced.get(), changed, written.length, written, changed, written.length);
+        Trees.copy(root, image.resolve("archive"));
+        ArchiveFiles.zero(
+                ArchiveFiles.file(image.resolve("archive"), 0),
+                (changed / ArchiveFiles.PAGE + 1L) * ArchiveFiles.PAGE,
+                ArchiveFiles.PAGE);
+
+        ArchivePage all = readAll(files.open(image.resolve("archive")));
+        assertEquals(List.of(), all.gaps());
+        assertEquals(events.subList(0, 105).stream().map(Event::id).toList(), ids(all));
     }
 
     @Test
