@@ -20,6 +20,7 @@ import dev.tidemark.support.build.TestJvms;
 import dev.tidemark.support.client.Api;
 import dev.tidemark.support.client.GroupAt;
 import dev.tidemark.support.client.GroupCaller;
+import dev.tidemark.support.client.PastDays;
 import dev.tidemark.support.cluster.Patience;
 import io.vertx.core.json.JsonObject;
 import java.io.IOException;
@@ -27,6 +28,7 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -328,6 +330,69 @@ class OlderServerIT extends NewerFormatContract {
                                 read.getJsonArray("gaps").size()));
             }
         }
+    }
+
+    boolean lacksLongFiles() {
+        return format() < StoredFormat.LONG_FILES;
+    }
+
+    @Test
+    @EnabledIf("lacksLongFiles")
+    void aDirectoryWithALongFileIsRefusedAndStaysAsItIs() throws Exception {
+        Path sample = Files.createDirectories(work.resolve("newer"));
+        Release.tar("-xzf", LongFilesFormatIT.SAMPLE, "--no-same-owner", "-C", sample);
+        assertRefused("data", sample.resolve("data/archive"), "newer/data", Map.of(), "serve", "--port", "0");
+    }
+
+    @Test
+    @EnabledIf("lacksLongFiles")
+    @DisabledIf("lacksPieces")
+    void anAgedDirectoryKeepsDailyFilesUntilASizeIsSetAndItsCopiesLeadBack() throws Exception {
+        Path data = work.resolve("aged");
+        Path backup = work.resolve("aged-backup");
+        Map<String, String> settings = Release.withTier(work.resolve("aged-tier"));
+        settings.put("TIDEMARK_ARCHIVE_YOUNG_BYTES", "none");
+        PastDays days = new PastDays(24);
+        List<String> ids = new ArrayList<>();
+        try (ServerProcess old = ServerProcess.launchJar(jar(), data, settings, "serve", "--port", "0")) {
+            old.awaitReady();
+            ids.addAll(days.archive(old.api(), "device", 30, 15));
+            old.terminate();
+        }
+        try (ServerProcess present = ServerProcess.start(data, settings)) {
+            assertHasAll(ids, present);
+            ids.addAll(days.archive(present.api(), "device", 15, 10));
+            present.terminate();
+        }
+        assertEquals(20, PastDays.rollFiles(data, "device").size());
+        assertFalse(Files.readString(data.resolve("id")).contains("format " + StoredFormat.LONG_FILES));
+
+        Map<String, String> withSize = new HashMap<>(settings);
+        withSize.put("TIDEMARK_ARCHIVE_FILE_BYTES", "4MiB");
+        try (ServerProcess present = ServerProcess.start(data, withSize)) {
+            ids.addAll(days.archive(present.api(), "device", 10, 0));
+            assertHasAll(ids, present);
+            Command.against(present.url(), "verify").succeeded();
+            Command.against(present.url(), "backup", backup.toString()).succeeded();
+            present.terminate();
+        }
+        assertEquals(20, PastDays.rollFiles(data, "device").size());
+
+        Path restored = work.resolve("aged-restored");
+        try (ServerProcess restore = ServerProcess.launchJar(jar(), restored, Map.of(), "restore", backup.toString())) {
+            restore.awaitEnd();
+            assertEquals(0, restore.process().exitValue());
+        }
+        assertEquals(30, PastDays.rollFiles(restored, "device").size());
+        try (ServerProcess old =
+                ServerProcess.launchJar(jar(), work.resolve("aged-filled"), settings, "serve", "--port", "0")) {
+            old.awaitReady();
+            assertHasAll(ids, old);
+        }
+    }
+
+    private static void assertHasAll(List<String> ids, ServerProcess server) {
+        assertEquals(ids, Api.ids(server.api().events(Api.stream("device") + "/events")));
     }
 
     boolean lacksPieces() {

@@ -64,7 +64,8 @@ final class Recorder {
                 new DurableFormatIT(),
                 new WaitingJobsFormatIT(),
                 new ErasuresFormatIT(),
-                new TermsFormatIT())) {
+                new TermsFormatIT(),
+                new LongFilesFormatIT())) {
             format.pack(Files.createDirectories(work), folder.resolve(Release.FORMATS));
             Trees.delete(work);
         }

@@ -20,6 +20,7 @@ import java.nio.file.Files;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -54,7 +55,7 @@ class AgingFleetTest {
         List<String> events = new ArrayList<>();
         for (int day = 0; day < count; day++) {
             suspend(s, DAY_MS * 3 / 2 - s.world.time.wallMs() % DAY_MS);
-            events.add(s.world.random.longs(20).boxed().toList().toString());
+            events.add("<<" + day + ">>" + s.world.random.longs(20).boxed().toList());
             s.archive("s", events.get(day));
             s.run(s.site.plan.hasTier() ? 3_000 : 600);
         }
@@ -126,6 +127,50 @@ class AgingFleetTest {
                 assertFalse(
                         s.world.time.runUntil(() -> !s.kept("s").isIdle(), 60_000), "it wakes " + days + " days later");
             }
+        });
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {FOLDERS, YOUNG})
+    void eventsOfALongFileLeaveDiskAndTierByTheirAge(String settings) throws Exception {
+        play(SERVER_WITH_TIER, settings + " erase_within=20s tier.max_lag=1s", s -> {
+            List<String> events = days(s, 30);
+            long bytes = s.figures().archive().bytes(s.kept("s").id());
+            s.create("s", Map.of("event_max_age", "20d"));
+            for (int erased : new int[] {9, 14}) {
+                s.run(30_000);
+                assertEquals(events.subList(erased, 30), s.read("s").events());
+                assertEquals(Set.of(), Remains.placesOf("<<" + (erased - 1) + ">>", s.world, s.site));
+                assertFalse(
+                        Remains.placesOf("<<" + erased + ">>", s.world, s.site).isEmpty());
+                assertTrue(s.figures().archive().bytes(s.kept("s").id()) < bytes);
+                suspend(s, 5 * DAY_MS);
+            }
+        });
+    }
+
+    @Test
+    void anEventThatComesAfterMidnightFindsItsPlaceInALongFile() throws Exception {
+        play(SERVER_WITH_TIER, FOLDERS + " tier.max_lag=1s", s -> {
+            s.create("s", Map.of("acceptance_window", "1m", "stripes", 2, "live_max_age", "70s"));
+            List<String> events = new ArrayList<>();
+            for (int day = 0; day < 4; day++) {
+                suspend(s, DAY_MS - s.world.time.wallMs() % DAY_MS + 5_000);
+                s.run(10_000);
+                s.append("s", "early " + day);
+                s.eventTimeMs = s.world.time.wallMs() - 30_000;
+                s.appendOnce("s", "late " + day);
+                s.eventTimeMs = 0;
+                events.addAll(List.of("late " + day, "early " + day));
+                s.run(80_000);
+                s.fold("s");
+            }
+            s.killAndStart();
+            s.assertWhole("s", events);
+            assertEquals(1, AgingFleet.rollFiles(s, "s"));
+            s.stop();
+            s.startFromTier();
+            s.assertWhole("s", events);
         });
     }
 
