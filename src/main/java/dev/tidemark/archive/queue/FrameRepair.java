@@ -77,9 +77,19 @@ public final class FrameRepair {
     static boolean run(Path path, RollRule rule, int cycle) throws IOException {
         // One channel reads and writes, because another file may take this one's name meanwhile.
         try (FileChannel file = FileChannel.open(path, StandardOpenOption.READ, StandardOpenOption.WRITE)) {
+            if (isTooLarge(file)) {
+                return false;
+            }
             FrameRepair repair = new FrameRepair(file);
             return repair.scan() && rule.isLong(cycle, repair.lastEvent) && repair.write();
         }
+    }
+
+    /** True if data lies where each long file has only zeros. A file's length doesn't show that, because it grows in large steps. */
+    private static boolean isTooLarge(FileChannel file) throws IOException {
+        ByteBuffer beyond = ByteBuffer.allocate(READ_BYTES);
+        file.read(beyond, FILE_BYTES_MAX);
+        return !beyond.clear().equals(ByteBuffer.allocate(READ_BYTES));
     }
 
     /** Finds the place of each excerpt. False if the file is larger than a long one can be. */
