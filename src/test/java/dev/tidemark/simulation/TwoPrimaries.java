@@ -14,11 +14,16 @@ record TwoPrimaries(World world, Dice dice, Site site, Traffic traffic) {
     /** Time in which a node has given up the shards that it had on the old primary. */
     private static final long REUNION_MS = 6_000;
 
+    /** Time in which each owner has recorded a new run of Redis in the tier. */
+    private static final long RUN_KNOWN_MS = 3_000;
+
     void run() throws IOException {
         Owner stays = site.owner;
         if (site.processes.size() == 1) {
             site.add();
         }
+        // The tier must know the old primary's run. One that restarts in between can lose events unnoticed.
+        site.run(RUN_KNOWN_MS);
         site.awaitCopies();
         world.note("Redis has two primaries");
         List<FakeLiveLog> old = world.prefixes.stream().map(FakeLiveLog::fork).toList();
