@@ -38,6 +38,7 @@ final class Faults {
     private Runnable older;
     private long savedMs;
     private long redisTroubledUntilMs;
+    private long tierBackMs = Long.MIN_VALUE;
     private long silentUntilMs;
     private long lastEndMs;
     private long tierFailsSinceMs;
@@ -199,6 +200,11 @@ final class Faults {
         return world.time.elapsedMs() <= silentUntilMs;
     }
 
+    /** An owner that has waited for the tier gets its lease back with its next beat. */
+    boolean isTierJustBack() {
+        return world.time.elapsedMs() <= tierBackMs + 2_000;
+    }
+
     boolean isRedisWell() {
         return world.time.elapsedMs() > redisTroubledUntilMs;
     }
@@ -237,7 +243,10 @@ final class Faults {
                     "the tier fails",
                     2_000 + dice.nextInt(15_000),
                     () -> world.failingRequestsPercent = percent,
-                    () -> world.failingRequestsPercent = 0);
+                    () -> {
+                        world.failingRequestsPercent = 0;
+                        tierBackMs = world.time.elapsedMs();
+                    });
         }
     }
 

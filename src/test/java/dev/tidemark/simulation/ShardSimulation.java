@@ -305,7 +305,11 @@ final class ShardSimulation implements BackupTraffic.Others {
 
     /** An interim owner needs no tier for groups and appends. */
     private void checkInterim() {
-        if (site.isInterim() && faults.isRedisWell() && !faults.hasSilentNode() && !model.hasLostData()) {
+        if (site.isInterim()
+                && faults.isRedisWell()
+                && !faults.hasSilentNode()
+                && !faults.isTierJustBack()
+                && !model.hasLostData()) {
             streams().stream()
                     .filter(stream -> stream.kind.members() == 1
                             && servesAsInterim(site.shard(site.shardOf(stream.kind.stream, 0))))
