@@ -33,11 +33,19 @@ public final class QuickCheck {
      * @param usable cycle of the newest usable file among those, or {@link RollFiles#NONE}
      * @param hasFaults true if files are missing or unusable
      * @param isUnfinished true if the budget has ended before the last file
-     * @param bytes the folder's size on disk, as the head of its newest file has told it
+     * @param ends sum of the places at which the files up to {@code through} end
+     * @param bytes the folder's size on disk, as far as the heads have told it
      */
     public record Look(
-            long changed, int through, int files, int usable, boolean hasFaults, boolean isUnfinished, long bytes) {
-        public static final Look NONE = new Look(Long.MIN_VALUE, RollFiles.NONE, 0, RollFiles.NONE, false, false, 0);
+            long changed,
+            int through,
+            int files,
+            int usable,
+            boolean hasFaults,
+            boolean isUnfinished,
+            long ends,
+            long bytes) {
+        public static final Look NONE = new Look(Long.MIN_VALUE, RollFiles.NONE, 0, RollFiles.NONE, false, false, 0, 0);
 
         /** A folder with faults is read from its start again, because a file may have been mended. */
         private boolean goesOnWith(int[] cycles) {
@@ -117,10 +125,11 @@ public final class QuickCheck {
                 .toArray();
         int usable = from.usable;
         int read = 0;
-        long bytes = from.bytes;
+        long ends = from.ends;
         while (read < unread.length && budget.take()) {
             int cycle = unread[read++];
             CheckedFiles.Start start = files.start(cycle);
+            ends += start.bytes();
             if (!start.isUsable()) {
                 if (Files.exists(folder.file(cycle))) {
                     wrong.put(name(cycle), start.trouble());
@@ -130,27 +139,29 @@ public final class QuickCheck {
             } else {
                 missingBetween(usable, start, wrong);
                 usable = cycle;
-                bytes = read == unread.length ? bytesThrough(start, cycles) : bytes;
             }
         }
         int newest = cycles.length == 0 ? RollFiles.NONE : cycles[cycles.length - 1];
-        if (newest > proven.cycle() && read == unread.length && budget.take()) {
-            // After a kill, the newest file isn't judged here, but it takes its room.
-            CheckedFiles.Start start = files.start(newest);
-            bytes = start.isUsable() ? bytesThrough(start, cycles) : bytes;
-        }
+        // After a kill, the newest file isn't judged here, but it takes its room.
+        long unjudged = newest > proven.cycle() && read == unread.length && budget.take()
+                ? files.start(newest).bytes()
+                : 0;
         if (proven.cycle() != RollFiles.NONE && Arrays.binarySearch(cycles, proven.cycle()) < 0) {
             String held = ": it held events up to " + folder.idText(proven.last());
             wrong.putIfAbsent(name(proven.cycle()), gone(proven.cycle()) + held);
         }
         int through = read == 0 ? from.through : unread[read - 1];
+        long counted = Arrays.stream(cycles).filter(cycle -> cycle <= through).count() + Long.signum(unjudged);
         boolean hasFaults = from.hasFaults || !wrong.isEmpty();
-        return new Look(changed, through, hash(cycles, through), usable, hasFaults, read < unread.length, bytes);
-    }
-
-    private long bytesThrough(CheckedFiles.Start file, int[] cycles) {
-        long ends = file.before().earlierBytes - Pruning.noted(folder.path()).earlierBytes + file.bytes();
-        return DiskUse.ofFolder(ends, Arrays.binarySearch(cycles, file.cycle()) + 1);
+        return new Look(
+                changed,
+                through,
+                hash(cycles, through),
+                usable,
+                hasFaults,
+                read < unread.length,
+                ends,
+                DiskUse.ofFolder(ends + unjudged, (int) counted));
     }
 
     /** @param before cycle of the usable file before this one, or {@link RollFiles#NONE} */

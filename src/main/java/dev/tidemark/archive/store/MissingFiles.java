@@ -3,6 +3,7 @@ package dev.tidemark.archive.store;
 import dev.tidemark.archive.StripeCount;
 import dev.tidemark.archive.format.ArchiveTotals;
 import dev.tidemark.archive.format.Excerpt;
+import dev.tidemark.archive.format.RollRule;
 import dev.tidemark.archive.queue.ExcerptReader;
 import dev.tidemark.archive.queue.ExcerptReader.Found;
 import dev.tidemark.event.id.Gap;
@@ -14,7 +15,7 @@ import java.util.List;
  * The events that were archived and went with whole files, as the waypoints of the other files tell.
  *
  * @param events number of events
- * @param bytes of the files
+ * @param bytes of the files, and those that sweeps have freed in long ones
  * @param unasked events whose removal nobody asked for, since there are counts
  * @param earliest oldest event that is still there; {@link Position#ZERO} if there is none
  * @param removed the part before that one: first what was pruned, then what was lost; empty if no file is missing there
@@ -36,11 +37,13 @@ record MissingFiles(long events, long bytes, long unasked, Position earliest, Li
      * @param first the oldest file that counts
      * @param pruned totals of everything that was pruned
      */
-    static MissingFiles find(ReaderLease lease, int first, ArchiveTotals pruned) {
+    static MissingFiles find(ReaderLease lease, RollRule rule, int first, ArchiveTotals pruned) {
         ExcerptReader reader = lease.reader();
         MissingFiles missing = NONE;
         int files = lease.files();
+        ArchiveTotals previous = null;
         for (int file = first; file < files; file++) {
+            ArchiveTotals head = null;
             if (reader.read(lease.cycle(file), 0) == Found.EXCERPT
                     && reader.excerpt().isWaypoint()) {
                 ArchiveTotals before = new ArchiveTotals();
@@ -50,8 +53,13 @@ record MissingFiles(long events, long bytes, long unasked, Position earliest, Li
                             .and(new ArchiveTotals(), before, pruned);
                 } else if (before.fileBefore != lease.cycle(file - 1)) {
                     missing = missing.and(totals(lease, file - 1), before, pruned);
+                } else if (previous != null) {
+                    long written = before.earlierBytes - previous.earlierBytes;
+                    missing = missing.freed(written - lease.end(file - 1, rule, previous, before));
                 }
+                head = before;
             }
+            previous = head;
             if (missing.earliest.equals(Position.ZERO)) {
                 missing = missing.from(firstEvent(reader, lease.cycle(file), lease.count(file)));
             } else if (files > FILES_CHECKED_MAX) {
@@ -83,6 +91,10 @@ record MissingFiles(long events, long bytes, long unasked, Position earliest, Li
                 unasked + Math.max(0, next.sum(StripeCount::events) - accounted),
                 earliest,
                 removed);
+    }
+
+    private MissingFiles freed(long more) {
+        return new MissingFiles(events, bytes + more, unasked, earliest, removed);
     }
 
     MissingFiles from(Position first) {

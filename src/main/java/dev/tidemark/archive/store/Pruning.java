@@ -99,8 +99,9 @@ public final class Pruning {
         Position keepFrom = keptMs == 0 ? Position.MAX : Position.before(endMs - keptMs);
         ArchiveTotals cut = null;
         Position next = Position.MAX;
-        long earlierBytes = 0;
-        int counted = 0;
+        long left = lease.view().bytes();
+        // The totals before the oldest file that may stay.
+        ArchiveTotals start = new ArchiveTotals();
         int first = 0;
         for (int file = 0; file < lease.files(); file++) {
             ArchiveTotals before = head(lease, file);
@@ -109,12 +110,14 @@ public final class Pruning {
             }
             if (file > 0) {
                 Position newest = rule.newestTime(lease.cycle(file - 1), before.last);
-                long ends = end.earlierBytes + end.end;
+                long ends = first == file - 1 && left > bytesMax
+                        ? lease.end(first, rule, start, before)
+                        : before.earlierBytes - start.earlierBytes;
+                long rest = left - DiskUse.ofFiles(ends, file - first);
                 boolean isEarly = rule.isLong(lease.cycle(file - 1), before.last)
-                        && before.earlierBytes - earlierBytes - RollFileHeader.FIRST_EXCERPT_AT > bytesMax / 10
-                        && DiskUse.ofFolder(ends - before.earlierBytes, lease.files() - file) < bytesMax / 10 * 9;
-                boolean tooLarge =
-                        !isEarly && DiskUse.ofFolder(ends - earlierBytes, lease.files() - counted) > bytesMax;
+                        && ends - RollFileHeader.FIRST_EXCERPT_AT > bytesMax / 10
+                        && rest < bytesMax / 10 * 9;
+                boolean tooLarge = left > bytesMax && !isEarly;
                 if (!(tooLarge || newest.isBefore(olderThan))
                         || !newest.isBefore(keepFrom)
                         || before.last.isAfter(through)) {
@@ -123,14 +126,14 @@ public final class Pruning {
                 }
                 cut = before;
                 first = file;
+                left = rest;
             }
-            earlierBytes = before.earlierBytes;
-            counted = file;
+            start = before;
         }
         return new Pruning(
                 cut,
                 next,
-                cut == null ? MissingFiles.NONE : MissingFiles.find(lease, first, cut),
+                cut == null ? MissingFiles.NONE : MissingFiles.find(lease, rule, first, cut),
                 lease.files() - first);
     }
 

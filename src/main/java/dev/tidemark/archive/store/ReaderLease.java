@@ -1,7 +1,9 @@
 package dev.tidemark.archive.store;
 
 import com.google.errorprone.annotations.CanIgnoreReturnValue;
+import dev.tidemark.archive.format.ArchiveTotals;
 import dev.tidemark.archive.format.Excerpt;
+import dev.tidemark.archive.format.RollRule;
 import dev.tidemark.archive.queue.ExcerptAddress;
 import dev.tidemark.archive.queue.ExcerptReader;
 import dev.tidemark.archive.queue.SearchMarks;
@@ -62,6 +64,18 @@ public abstract class ReaderLease implements AutoCloseable {
 
     /** The id of the last event before the file; null if that can't be read. */
     abstract @Nullable Position lastBefore(int file);
+
+    /**
+     * The place at which an older file ends. A sweep may have shrunk a long file by much since the next one began.
+     *
+     * @param before the totals before the file
+     * @param after those before the next file
+     */
+    final long end(int file, RollRule rule, ArchiveTotals before, ArchiveTotals after) {
+        boolean isRead = rule.isLong(cycles[file], after.last)
+                && reader().read(cycles[file], count(file) - 1) == ExcerptReader.Found.EXCERPT;
+        return isRead ? reader().end() : after.earlierBytes - before.earlierBytes;
+    }
 
     /** The id of the last event up to the end of a file; null if that can't be read. */
     final @Nullable Position last(int file) {

@@ -292,8 +292,8 @@ public final class StreamArchive implements ArchiveAppender, ArchiveCopy.Source 
             publish(end, MissingFiles.all(end), EndMark.NONE);
         } else {
             record Ends(MissingFiles missing, EndMark mark) {}
-            Function<ReaderLease, Ends> find =
-                    lease -> new Ends(MissingFiles.find(lease, 0, Pruning.noted(path())), EndMark.of(lease, end));
+            Function<ReaderLease, Ends> find = lease ->
+                    new Ends(MissingFiles.find(lease, folder.rule(), 0, Pruning.noted(path())), EndMark.of(lease, end));
             Ends ends = Objects.requireNonNullElseGet(files.readPlainly(find), () -> files.read(find));
             publish(end, ends.missing, ends.mark);
         }
@@ -703,7 +703,8 @@ public final class StreamArchive implements ArchiveAppender, ArchiveCopy.Source 
         isSwapUnforced = true;
         write(() -> {
             files.replace(copied.cycle, other, () -> view = view.next(end, view.missing(), view.files()));
-            if (isNewest) {
+            // The size of a long file is read from the file itself.
+            if (isNewest || (archive.longFiles().mayExist() && !files.has(copied.cycle + 1))) {
                 takeUp(end);
             }
         });

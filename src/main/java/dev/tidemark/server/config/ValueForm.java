@@ -73,7 +73,7 @@ interface ValueForm<T> {
     }
 
     private static ValueForm<Long> orNone(ValueForm<Long> form) {
-        return text -> text.equals("none") ? (Long) Long.MAX_VALUE : form.read(text);
+        return orWords(form, Map.of("none", Long.MAX_VALUE));
     }
 
     /** A duration; the value is in milliseconds. */

@@ -234,6 +234,21 @@ class LongFilesIT {
         assertSizeIsTrue();
     }
 
+    @Test
+    void aLongFileThatASweepHasShrunkCountsWithItsPresentSize() throws Exception {
+        days(0, 300);
+        bounds = new FileBounds(20_000, 1_000_000);
+        days(300, 330);
+        LongFileDamageIT.sweep(
+                archive,
+                Erasure.NONE.raised(
+                        events.get(1_399).id(), 1_400, events.get(1_400).id(), Sample.DAY));
+        assertSizeIsTrue();
+        long bytes = archive.bytes();
+        var unused = archive.prune(Position.ZERO, bytes, 0, Position.MAX);
+        assertEquals(bytes, archive.bytes());
+    }
+
     private void assertSizeIsTrue() throws Exception {
         long reported = archive.bytes();
         archive.close();
