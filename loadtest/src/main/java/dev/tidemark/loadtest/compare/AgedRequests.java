@@ -34,13 +34,20 @@ record AgedRequests(AgedFleet fleet, Tidemark server) {
             try (Http http = server.connect()) {
                 for (int from = 0; from < fleet.eventsEach(); from += AgedFleet.EVENTS_A_DAY) {
                     for (int device = first; device < fleet.devices(); device += importers) {
-                        Http.Answer unused = http.expect(201, batch(device, from));
+                        stored(http.send(batch(device, from)));
                     }
                 }
             }
         });
         Thread.sleep(MOVE_MS);
         server.awaitRest();
+    }
+
+    /** A busy server responds with 202 if the fold takes too long. That batch may share its fold with the next one. */
+    private static void stored(Http.Answer response) throws IOException {
+        if (response.status() != 201 && response.status() != 202) {
+            throw new IOException("an import got status " + response.status() + ": " + response.text());
+        }
     }
 
     private byte[] batch(int device, int from) {
