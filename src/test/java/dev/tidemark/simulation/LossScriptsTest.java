@@ -1,5 +1,6 @@
 package dev.tidemark.simulation;
 
+import static org.junit.jupiter.api.Assertions.assertEquals;
 import static dev.tidemark.simulation.Plan.Kind.SERVER;
 import static dev.tidemark.simulation.Plan.Kind.SERVER_WITH_TIER;
 import static dev.tidemark.simulation.ShardScene.FOLDERS;
@@ -220,6 +221,25 @@ class LossScriptsTest {
             s.assertWhole("s", "one");
             s.killAndStart();
             s.assertWhole("s", "one");
+        });
+    }
+
+    @Test
+    void aKillWhileAStreamBecomesIdleAfterAPowerLossAddsNoGap() throws Exception {
+        play(Plan.Kind.SERVER, "archive.young_bytes=2KiB memory.idle_after=1s", s -> {
+            s.create("s", Map.of("live_max_age", "1s"));
+            s.archive("s", "one");
+            s.site.kill(true);
+            s.emptyRedis();
+            s.start();
+            assertEquals(1, s.read("s").gaps().size());
+            s.awaitIdle("s");
+            s.archive("s", "two");
+            var gaps = s.read("s").gaps();
+            s.world.runUntil("rest s", 60_000);
+            s.killAndStart();
+            s.archive("s", "three");
+            assertEquals(gaps, s.read("s").gaps());
         });
     }
 }

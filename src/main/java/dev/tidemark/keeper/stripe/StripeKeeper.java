@@ -203,6 +203,8 @@ public final class StripeKeeper extends StripeOwner {
         context.appended(append.minted.size(), append.bytes);
         Event last = append.minted.get(append.minted.size() - 1);
         context.acknowledged.acknowledged(last.entry(), last.ordinal());
+        // A loss at the opening has left the note in doubt until now.
+        context.acknowledged.certain(true);
         queue.stored(append);
         if (append.finishes) {
             stream.life.finished(Objects.requireNonNull(Finish.of(last)));
