@@ -81,37 +81,40 @@ class RangesInGapsTest {
     @ParameterizedTest
     @EnumSource(names = {"SERVER", "SERVER_WITH_TIER"})
     void anArchivedGapEndsManyEventsAfterTheRange(Plan.Kind kind) throws Exception {
-        ShardScene.play(kind, ShardScene.FOLDERS + (kind == Plan.Kind.SERVER ? "" : " tier.local_max_age=1h"), s -> {
-            Position lost = appendBeforeManyOthers(s, SURVIVORS);
-            StripeId key = keyOf(s, lost);
-            s.append("s", "next");
-            s.kill();
-            s.world.redis.removeByOthers(key, lost);
-            s.world.freeBytes = World.ROOMY_BYTES;
-            s.start();
-            assertReported(s, lost);
-            s.run(20_000);
-            s.fold("s");
-            assertReported(s, lost);
-            s.stopAndStart();
-            assertReported(s, lost);
-            Position before = s.read("s").gaps().get(0).from();
-            String end = new Cursor(key.stream().generation(), before.next()).toString();
-            assertEquals(
-                    List.of(),
-                    s.read("s", new ReadRequest(null, end, null, null, Long.MAX_VALUE, false, View.LIVE, true))
-                            .gaps());
-            if (kind == Plan.Kind.SERVER_WITH_TIER) {
-                // The file with the gap leaves the disk.
-                s.stop();
-                s.world.time.run(2 * 86_400_000L);
-                s.start();
-                s.append("s", "last");
-                s.run(120_000);
-                s.stopAndStart();
-                assertReported(s, lost);
-            }
-        });
+        ShardScene.play(
+                kind,
+                ShardScene.FOLDERS + (kind == Plan.Kind.SERVER ? "" : " tier.local_max_age=1h archive.file_bytes=none"),
+                s -> {
+                    Position lost = appendBeforeManyOthers(s, SURVIVORS);
+                    StripeId key = keyOf(s, lost);
+                    s.append("s", "next");
+                    s.kill();
+                    s.world.redis.removeByOthers(key, lost);
+                    s.world.freeBytes = World.ROOMY_BYTES;
+                    s.start();
+                    assertReported(s, lost);
+                    s.run(20_000);
+                    s.fold("s");
+                    assertReported(s, lost);
+                    s.stopAndStart();
+                    assertReported(s, lost);
+                    Position before = s.read("s").gaps().get(0).from();
+                    String end = new Cursor(key.stream().generation(), before.next()).toString();
+                    assertEquals(
+                            List.of(),
+                            s.read("s", new ReadRequest(null, end, null, null, Long.MAX_VALUE, false, View.LIVE, true))
+                                    .gaps());
+                    if (kind == Plan.Kind.SERVER_WITH_TIER) {
+                        // The file with the gap leaves the disk.
+                        s.stop();
+                        s.world.time.run(2 * 86_400_000L);
+                        s.start();
+                        s.append("s", "last");
+                        s.run(120_000);
+                        s.stopAndStart();
+                        assertReported(s, lost);
+                    }
+                });
     }
 
     @Test

@@ -42,7 +42,11 @@ class SpoiledCopiesTest {
     private static final String QUEUE = StreamName.SHARED_QUEUE.diskName();
 
     private void run(boolean hasTier, String youngBytes, ShardScene.Script script) throws Exception {
-        play(hasTier ? SERVER_WITH_TIER : SERVER, YOUNG + " erase_within=8s archive.young_bytes=" + youngBytes, script);
+        // With a file for each day, a script can spoil one among several.
+        play(
+                hasTier ? SERVER_WITH_TIER : SERVER,
+                YOUNG + " erase_within=8s archive.file_bytes=none archive.young_bytes=" + youngBytes,
+                script);
     }
 
     private static List<String> rollFiles(ShardScene server, String folder) throws IOException {
@@ -336,9 +340,11 @@ class SpoiledCopiesTest {
     }
 
     @ParameterizedTest
-    @CsvSource({"false,false", "false,true", "true,false", "true,true"})
-    void aFolderThatIsSpoiledBeforeItsUploadIsMendedFromTheQueue(boolean hasBase, boolean isRemoved) throws Exception {
+    @CsvSource({"false,false,3", "false,true,3", "true,false,3", "true,true,3", "false,false,1", "true,false,1"})
+    void aFolderThatIsSpoiledBeforeItsUploadIsMendedFromTheQueue(boolean hasBase, boolean isRemoved, int files)
+            throws Exception {
         run(true, "1KiB", server -> {
+            server.settings.put("archive.file_bytes", files == 1 ? "4MiB" : "none");
             List<String> events = new ArrayList<>();
             Consumer<String> add = event -> {
                 events.add(event);
@@ -364,8 +370,8 @@ class SpoiledCopiesTest {
             move.run();
             server.run(SETTLED_MS);
             server.kill();
-            assertEquals(3, rollFiles(server, "s").size());
-            Path file = server.directory().resolve(rollFiles(server, "s").get(1));
+            assertEquals(files, rollFiles(server, "s").size());
+            Path file = server.directory().resolve(rollFiles(server, "s").get(files / 2));
             assertTrue(isRemoved ? Files.deleteIfExists(file) : DiskImage.damage(file, "the-damaged"));
             server.start();
             server.run(400_000);
