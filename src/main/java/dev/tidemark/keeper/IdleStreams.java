@@ -347,13 +347,16 @@ public final class IdleStreams {
             YoungStreams.Young stored = young.find(new StreamName(name));
             if (stored != null) {
                 each.accept(stored.record());
-                plan(stored, directory.catalog.found(stored.record()).settings(), Position.ZERO);
+                plan(stored, directory.catalog.found(stored.record()).settings(), Position.ZERO, false);
             }
         });
     }
 
-    /** @param newest the end of the stream as its keeper has seen it, which may be that of a loss */
-    private void plan(YoungStreams.Young stored, StreamSettings settings, Position newest) {
+    /**
+     * @param newest the end of the stream as its keeper has seen it, which may be that of a loss
+     * @param isPruned true if retention has just applied the limit of size
+     */
+    private void plan(YoungStreams.Young stored, StreamSettings settings, Position newest, boolean isPruned) {
         long idleMs = stored.finish() == null ? settings.finishAfterIdleMs() : Units.NONE;
         long lostMs = stored.finish() == null ? Math.max(newest.ms(), ids.lostBelowMs(stored.record()) - 1) : 0;
         long lastMs = Math.max(stored.last().ms(), lostMs);
@@ -371,8 +374,8 @@ public final class IdleStreams {
         dueMs = Math.min(dueMs, agesAtMs(stored, settings));
         boolean isTooLarge = stored.oldestEndsMs() != Long.MAX_VALUE && stored.bytes() > settings.ownArchiveMaxBytes();
         if (isTooLarge) {
-            // A long file may have to stay in spite of the limit. Retention has just seen a stream that goes to rest.
-            boolean mayWait = bounds.allowsLongFiles() && !newest.equals(Position.ZERO);
+            // A long file may have to stay in spite of the limit.
+            boolean mayWait = bounds.allowsLongFiles() && isPruned;
             dueMs = Math.min(dueMs, mayWait ? directory.clock.wallMs() + TOO_LARGE_AGAIN_MS : 0);
         }
         if (dueMs != Long.MAX_VALUE) {
@@ -447,7 +450,9 @@ public final class IdleStreams {
             directory.awake.remove(stream.name().value());
             directory.count.rests(stream);
         }
-        plan(stored, stream.settings(), stream.newest());
+        boolean isPruned = stream.pruning.appliedBytesMax == stream.settings().ownArchiveMaxBytes();
+        stream.pruning.appliedBytesMax = 0;
+        plan(stored, stream.settings(), stream.newest(), isPruned);
         tell(stream);
         directory.stored(stream);
         idling.removal = directory

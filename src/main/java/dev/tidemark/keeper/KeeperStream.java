@@ -170,6 +170,11 @@ public final class KeeperStream implements LiveStream {
     }
 
     @Override
+    public void prunedTo(long bytesMax) {
+        pruning.appliedBytesMax = bytesMax;
+    }
+
+    @Override
     public Position prunableThrough() {
         return settings().isCollection() ? pruning.checkpoint() : Position.MAX;
     }

@@ -8,6 +8,9 @@ public final class StreamPruning {
     /** A copy that is to be erased, and that a checkpoint must cover first. */
     public volatile Position checkpointWanted = Position.ZERO;
 
+    /** The limit of size that retention has applied since the stream woke; 0 if it hasn't looked. */
+    volatile long appliedBytesMax;
+
     private final StreamChanges changes;
     private volatile Position checkpoint = Position.ZERO;
     private volatile ArchiveCut cut = ArchiveCut.NONE;

@@ -125,6 +125,7 @@ final class PruneRound {
         long ageMs = Math.min(settings.archiveMaxAgeMs(), tier.localMaxAgeMs(stream));
         Position prunable = prunable(stream);
         Future<Position> pruned = folds.prune(stream, Position.max(expired, copied), settings.ownArchiveMaxBytes());
+        pruned.onSuccess(oldest -> stream.prunedTo(settings.ownArchiveMaxBytes()));
         Future<Long> erased = pruned.compose(oldest -> settings.archiveMaxAgeMs() == Units.NONE
                 ? Future.succeededFuture(Long.MAX_VALUE)
                 : overdue.apply(stream));

@@ -99,6 +99,9 @@ public interface LiveStream {
         return ArchiveCut.NONE;
     }
 
+    /** Notes that the archive was pruned as far as that limit of its size allows. */
+    default void prunedTo(long bytesMax) {}
+
     /** The position up to which order is known to be final. For a member, that of its whole stream. */
     default Position finalThrough() {
         return snapshot().frontier();
