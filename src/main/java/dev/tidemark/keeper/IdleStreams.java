@@ -367,7 +367,7 @@ public final class IdleStreams {
         long dueMs = Math.min(
                 Math.min(settings.expireAtMs(), endsMs),
                 Math.min(
-                        Lifetimes.after(oldestEndsMs(stored, bounds), settings.archiveMaxAgeMs()),
+                        Lifetimes.after(oldestEndsMs(stored, settings, bounds), settings.archiveMaxAgeMs()),
                         Lifetimes.after(
                                 stored.oldestOnDiskEndsMs(),
                                 stored.record().id().name().isJournal() ? Units.NONE : onDiskMsMax)));
@@ -384,10 +384,9 @@ public final class IdleStreams {
     }
 
     /** The end of the oldest span with events that aren't erased; {@link Long#MAX_VALUE} if that is the newest span, which stays. */
-    private static long oldestEndsMs(YoungStreams.Young stored, FileBounds bounds) {
+    private static long oldestEndsMs(YoungStreams.Young stored, StreamSettings settings, FileBounds bounds) {
         Position next = stored.record().erasure().horizon().next();
-        if (stored.oldestEndsMs() == Long.MAX_VALUE
-                || (!bounds.allowsLongFiles() && next.ms() < stored.oldestEndsMs())) {
+        if (stored.oldestEndsMs() == Long.MAX_VALUE || settings.roll() == StreamSettings.Roll.HOURLY) {
             return stored.oldestEndsMs();
         }
         long endMs = bounds.spanEndMs(Math.max(stored.oldestEndsMs() - 1, next.ms()));

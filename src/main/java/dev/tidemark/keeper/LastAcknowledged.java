@@ -36,7 +36,10 @@ public interface LastAcknowledged {
         /** Notes that all entries up to {@code entry} are acknowledged. Doesn't block. */
         void acknowledged(Position entry, long ordinal);
 
-        /** False if the machine has stopped since the stripe was open last, or if that opening has found a loss and no append has followed. Later acknowledgements may be missing then. */
+        /**
+         * False if later acknowledgements may be missing: the machine has stopped since the stripe was open last, or that opening has found
+         * a loss and no append has followed.
+         */
         boolean isCertain();
 
         void certain(boolean is);

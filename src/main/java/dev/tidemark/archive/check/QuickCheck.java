@@ -34,7 +34,7 @@ public final class QuickCheck {
      * @param hasFaults true if files are missing or unusable
      * @param isUnfinished true if the budget has ended before the last file
      * @param ends sum of the places at which the files up to {@code through} end
-     * @param bytes the folder's size on disk, as far as the heads have told it
+     * @param bytes the folder's size on disk, as far as the heads that were read show it
      */
     public record Look(
             long changed,

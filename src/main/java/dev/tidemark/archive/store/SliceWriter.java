@@ -45,6 +45,8 @@ final class SliceWriter {
     private boolean directoryTouched;
     /** Distance that was appended since the last force, see {@link dev.tidemark.archive.format.Excerpt#span}. */
     private long unforced;
+    /** Cycle of a file that has the index for blocks, or {@link RollFiles#NONE}. */
+    private int knownForBlocks = RollFiles.NONE;
 
     SliceWriter(OpenFiles files, Archive archive, ArchiveFolder folder) {
         this.files = files;
@@ -56,6 +58,7 @@ final class SliceWriter {
     void startAt(ArchiveTotals end) {
         appended = end.copy();
         forced = end.copy();
+        knownForBlocks = RollFiles.NONE;
         touched.clear();
         directoryTouched = false;
         unforced = 0;
@@ -111,7 +114,15 @@ final class SliceWriter {
                 && first.ms() < bounds.spanEndMs(folder.files().startMs(appended.cycle))
                 && appended.end - RollFileHeader.FIRST_EXCERPT_AT + bytes <= bounds.bytes()
                 && appended.count + events <= LONG_FILE_EXCERPTS_MAX
-                && FileRewrite.spacingOf(folder.file(appended.cycle)) == RollFileHeader.SPACING_OF_BLOCKS;
+                && isForBlocks(appended.cycle);
+    }
+
+    /** Reads a file's header only once, because each fold into a long file asks. */
+    private boolean isForBlocks(int cycle) throws IOException {
+        if (cycle != knownForBlocks && FileRewrite.spacingOf(folder.file(cycle)) == RollFileHeader.SPACING_OF_BLOCKS) {
+            knownForBlocks = cycle;
+        }
+        return cycle == knownForBlocks;
     }
 
     private void write(Piece piece, OpenQueue into) {
@@ -133,7 +144,7 @@ final class SliceWriter {
         }
     }
 
-    /** Refuses a slice that doesn't fit behind the last, or into the day or hour of {@code cycle}. */
+    /** Refuses a slice that doesn't fit after the last, or into the day or hour of {@code cycle}. */
     private void check(List<Slice> slices, int events, int cycle) {
         if (events > Limits.SLICE_EVENTS_MAX) {
             throw refused("a slice of " + events + " events is too large; allowed are " + Limits.SLICE_EVENTS_MAX);

@@ -39,7 +39,7 @@ public final class ShardSettings {
         this(configuration, 1);
     }
 
-    /** @param beganWith see {@link dev.tidemark.cluster.ClusterIdentity#beganWith}; a single server's data directory tells that itself */
+    /** @param beganWith see {@link dev.tidemark.cluster.ClusterIdentity#beganWith}; a single server finds that in its data directory */
     public ShardSettings(Configuration configuration, int beganWith) {
         this.configuration = configuration;
         this.beganWith = beganWith;
