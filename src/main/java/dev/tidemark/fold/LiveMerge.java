@@ -67,6 +67,9 @@ final class LiveMerge {
         return reader.range(stream.stripe(stripe), from, Position.MAX, REDIS_PAGE)
                 .compose(page -> {
                     for (Event event : page.events()) {
+                        if (stream.snapshot(stripe).losses().excludes(event.ordinal(), event.entry())) {
+                            continue;
+                        }
                         if (known.add(event.ordinal())) {
                             take(stripe, event);
                         } else if (event.id().isAfter(after) && !hasWarned) {

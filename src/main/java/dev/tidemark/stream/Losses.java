@@ -111,4 +111,14 @@ public record Losses(List<Loss> all) {
         }
         return 0;
     }
+
+    /** True for a lost entry of a stripe that has returned with a backup of Redis, after its ordinal was given again. */
+    public boolean excludes(long ordinal, Position entry) {
+        for (Loss loss : all) {
+            if (loss.kind() == Loss.Kind.END && ordinal >= loss.ordinals().last() && !entry.isAfter(loss.through())) {
+                return true;
+            }
+        }
+        return false;
+    }
 }

@@ -8,6 +8,7 @@ import dev.tidemark.archive.ArchiveContract;
 import dev.tidemark.archive.Sample;
 import dev.tidemark.event.Event;
 import dev.tidemark.event.NewEvent;
+import dev.tidemark.event.chunk.Chunk;
 import dev.tidemark.event.id.Gap;
 import dev.tidemark.event.id.Generation;
 import dev.tidemark.event.id.Position;
@@ -16,6 +17,7 @@ import dev.tidemark.event.settings.Setting;
 import dev.tidemark.livelog.FakeLiveLog;
 import java.util.List;
 import java.util.Map;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 
 /** Events lost with a process and its Redis are announced, even if the next process is killed before it could announce them. */
@@ -121,5 +123,37 @@ class StartLossTest {
         killAndLose(world, 0, lost);
         append(world, 0);
         assertAnnounced(world, lost);
+    }
+
+    /** The fold has its own connection, so it may meet a restored Redis before the keeper does. */
+    @Test
+    void lostEntriesThatReturnAfterTheirOrdinalsWereGivenAgainAreNotFolded() {
+        FoldWorld world = new FoldWorld(Map.of(Setting.STRIPES, 2L));
+        world.keeper.ask(ArchivedStripes::archived);
+        world.keeper.open();
+        Position kept = append(world, 0);
+        append(world, 0);
+        append(world, 0);
+        StripeId stripe = world.keeper.liveStream().stripe(0);
+        List<Event> gone = world.keeper.liveLog.events(stripe).subList(1, 3);
+        FakeLiveLog.Image backup = world.keeper.liveLog.image();
+        world.killAndRestart(
+                0, () -> gone.forEach(event -> world.keeper.liveLog.removeByOthers(stripe, event.entry())));
+        world.keeper.pass(30_000);
+        Position later = append(world, 1);
+        world.keeper.pass(1_000);
+        Runnable unused = world.keeper.liveLog.holdClosings();
+        world.keeper.liveLog.restore(backup);
+        world.sealAndRun();
+
+        Chunk archived = world.keeper
+                .archive
+                .read(Position.ZERO, Position.MAX, 100, 1 << 20)
+                .events();
+        assertEquals(
+                List.of(kept, later),
+                IntStream.range(0, archived.count())
+                        .mapToObj(archived::position)
+                        .toList());
     }
 }

@@ -1,6 +1,7 @@
 package dev.tidemark.simulation;
 
 import dev.tidemark.archive.format.Excerpt;
+import dev.tidemark.catalog.StoredLoss;
 import dev.tidemark.catalog.StreamRecord;
 import dev.tidemark.event.Erasure;
 import dev.tidemark.event.Event;
@@ -345,8 +346,14 @@ final class BackupPromises {
                     part,
                     record.revision());
             Position end = seen.get(part).end;
+            // A stream that wasn't open yet finds the loss of its end only during the run.
+            StoredLoss loss = found.record().loss(0);
+            boolean isLost = loss != null
+                    && !loss.through().isBefore(end)
+                    && !loss.from().isAfter(found.segments().through());
             world.check(
                     !found.segments().through().isBefore(end)
+                            || isLost
                             || record.erasure().covers(end)
                             || record.settings().containsKey(Setting.ARCHIVE_MAX_AGE),
                     "the backup of %s ends at %s, before %s",

@@ -6,10 +6,15 @@ import dev.tidemark.livelog.FakeLiveLog;
 import dev.tidemark.simulation.machine.DiskImage;
 import dev.tidemark.simulation.machine.World;
 import java.io.IOException;
+import java.time.Instant;
+import java.time.ZoneOffset;
+import java.time.format.DateTimeFormatter;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.stream.Collectors;
 
 /**
  * The fault of one file. Streams of each kind get a history, the server ends, and any one file of its directory is made older, damaged or
@@ -19,6 +24,8 @@ import java.util.TreeMap;
 final class SpoiledFile {
     private static final long SETTLED_MS = 20_000;
     private static final long HOUR_MS = 3_600_000;
+    private static final DateTimeFormatter HOUR =
+            DateTimeFormatter.ofPattern("yyyyMMdd-HH", Locale.ROOT).withZone(ZoneOffset.UTC);
     private static final Map<String, Map<String, Object>> KINDS = new TreeMap<>(Map.of(
             "small", Map.of(),
             "tiny", Map.of(),
@@ -50,11 +57,12 @@ final class SpoiledFile {
         server.start();
         workAndEnd();
         DiskImage whole = new DiskImage(server.directory());
-        Map<String, Set<Position>> uploaded = hasTier ? lookIntoTier(whole) : Map.of();
+        Map<String, Set<Position>> uploaded = hasTier ? lookIntoTier(whole) : new TreeMap<>();
 
         String file = anyFile(whole);
         DiskImage.Fault how = world.oneOf(List.of(DiskImage.Fault.values()));
         fault = file + " is " + how;
+        uploaded.replaceAll((stream, ids) -> withoutOnlyCopy(stream, ids, file, whole));
         world.note("spoiled files");
         world.comment(fault);
         // A copy knows nothing of later streams. With a tier its start is refused, unless that has nothing newer.
@@ -95,6 +103,29 @@ final class SpoiledFile {
         List<String> rollFiles =
                 of.names().stream().filter(name -> name.endsWith(".cq4")).toList();
         return world.oneOf(world.oneIn(2) && !rollFiles.isEmpty() ? rollFiles : of.names());
+    }
+
+    /**
+     * Leaves out the events of an older file, if its folder has grown beyond the queue's copy and has no upload yet. The queue can't mend
+     * that file, so a gap will do.
+     */
+    private Set<Position> withoutOnlyCopy(String stream, Set<Position> uploaded, String file, DiskImage disk) {
+        String folder = "archive/" + stream + "/";
+        boolean isOlderFile = file.startsWith(folder)
+                && file.endsWith(".cq4")
+                && disk.names().stream()
+                        .anyMatch(name -> name.startsWith(folder) && name.endsWith(".cq4") && name.compareTo(file) > 0);
+        boolean hasSegment = world.bucket.keySet().stream()
+                .anyMatch(key -> key.contains("s/" + stream + "/") && key.endsWith(".seg"));
+        if (!isOlderFile
+                || hasSegment
+                || uploaded.containsAll(events.get(stream).keySet())) {
+            return uploaded;
+        }
+        world.note("a file is spoiled before its folder's first upload");
+        return uploaded.stream()
+                .filter(id -> !file.contains(HOUR.format(Instant.ofEpochMilli(id.ms()))))
+                .collect(Collectors.toSet());
     }
 
     /** False if the server refuses its start or a stream. It is down then. */
