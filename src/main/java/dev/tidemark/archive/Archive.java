@@ -67,6 +67,13 @@ public final class Archive implements AutoCloseable {
     private volatile boolean ended;
     private volatile BooleanSupplier mayWriteBlocks = () -> false;
     private volatile LongFiles longFiles = LongFiles.NONE;
+    private volatile PruneWatcher pruneWatcher = (stream, through, events) -> {};
+
+    /** Hears of deleted roll files, on the thread that has pruned them. */
+    public interface PruneWatcher {
+        /** @param through the last event of these files */
+        void pruned(StreamId stream, Position through, long events);
+    }
 
     /** Archives that take the time from the machine. */
     public Archive(Path root, Limits limits) {
@@ -161,6 +168,14 @@ public final class Archive implements AutoCloseable {
     /** Lets roll files go on over several days from now on. */
     public void use(LongFiles allowed) {
         longFiles = allowed;
+    }
+
+    public void watchPruning(PruneWatcher watcher) {
+        pruneWatcher = watcher;
+    }
+
+    public PruneWatcher pruneWatcher() {
+        return pruneWatcher;
     }
 
     public LongFiles longFiles() {

@@ -6,6 +6,7 @@ import dev.tidemark.event.id.StreamId;
 import dev.tidemark.event.settings.Membership;
 import dev.tidemark.keeper.KeeperStream;
 import dev.tidemark.read.Seam;
+import dev.tidemark.runtime.RemovalLog;
 import io.vertx.core.Future;
 import java.util.Collections;
 import java.util.LinkedHashMap;
@@ -23,6 +24,7 @@ public final class Aging {
     private static final Logger LOG = LoggerFactory.getLogger(Aging.class);
     private final ErasePorts ports;
     private final Hiding hiding;
+    private final RemovalLog removals;
     /** Each with the time before which it had no event at the last look. Guarded by itself. */
     private final Map<KeeperStream, Long> watched = new LinkedHashMap<>();
 
@@ -35,7 +37,8 @@ public final class Aging {
     private volatile Function<StreamId, Future<Void>> heads = id -> Future.failedFuture("the shard isn't served yet");
     private volatile String warning = "";
 
-    public Aging(ErasePorts ports, Hiding hiding) {
+    public Aging(ErasePorts ports, Hiding hiding, RemovalLog removals) {
+        this.removals = removals;
         this.ports = ports;
         this.hiding = hiding;
     }
@@ -77,7 +80,7 @@ public final class Aging {
 
     /** One call at a time. */
     public Future<?> beat() {
-        long nowMs = ports.clock().wallMs();
+        long nowMs = ports.clock().retentionMs();
         List<KeeperStream> due;
         synchronized (watched) {
             watched.keySet().removeIf(stream -> !isOfInterest(stream));
@@ -113,7 +116,8 @@ public final class Aging {
             // The limit may have been raised since.
             boolean holds = late.through().ms() < nowMs - stream.settings().archiveMaxAgeMs();
             return (holds
-                            ? stream.open().compose(opened -> hiding.raiseHorizon(stream.id(), late.through()))
+                            ? stream.open()
+                                    .compose(opened -> eraseThrough(stream, late.through(), RemovalLog.Kind.OVERDUE))
                             : Future.<Void>succeededFuture())
                     .onSuccess(erased -> {
                         overdue.remove(stream, late);
@@ -134,9 +138,32 @@ public final class Aging {
                     && seam.earliest().ms() < beforeMs
                     && !seam.isFinishedAt(seam.earliest());
             return isDue
-                    ? hiding.raiseHorizon(stream.id(), Position.min(Position.before(beforeMs), seam.frontier()))
+                    ? eraseThrough(
+                            stream, Position.min(Position.before(beforeMs), seam.frontier()), RemovalLog.Kind.ERASED)
                     : Future.<Void>succeededFuture();
         });
+    }
+
+    private Future<Void> eraseThrough(KeeperStream stream, Position bound, RemovalLog.Kind cause) {
+        return goneSoFar(stream)
+                .compose(before -> hiding.raiseHorizon(stream.id(), bound)
+                        .onSuccess(raised -> removals.add(
+                                cause, stream.name(), stream.erasure().horizon().events() - before)));
+    }
+
+    /** A horizon counts the events of pruned files too, and these may reach beyond it. Never fails. */
+    private Future<Long> goneSoFar(KeeperStream stream) {
+        Erasure.Horizon horizon = stream.erasure().horizon();
+        Seam seam = ports.reads().knownSeam(stream);
+        boolean mayBePruned = seam.archivedEvents() > 0
+                && !seam.earliest().isAfter(seam.watermark())
+                && !seam.earliest().equals(horizon.next());
+        return mayBePruned
+                ? ports.reads()
+                        .eventsThrough(stream, seam.earliest())
+                        .map(events -> events - 1)
+                        .otherwise(horizon.events())
+                : Future.succeededFuture(horizon.events());
     }
 
     /** Groups run at the head, which may have nothing to erase itself. No beat waits for a head, and the next one repeats a failed report. */

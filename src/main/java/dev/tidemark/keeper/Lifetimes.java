@@ -8,9 +8,12 @@ import dev.tidemark.event.ReservedType;
 import dev.tidemark.event.StoredFormat;
 import dev.tidemark.event.id.Problem;
 import dev.tidemark.event.id.StreamName;
+import dev.tidemark.event.settings.Membership;
 import dev.tidemark.event.settings.Setting;
+import dev.tidemark.event.settings.StreamSettings;
 import dev.tidemark.event.settings.Units;
 import dev.tidemark.runtime.Clock;
+import dev.tidemark.runtime.RemovalLog;
 import dev.tidemark.stream.Appends;
 import dev.tidemark.stream.Expiry;
 import io.vertx.core.Future;
@@ -45,11 +48,13 @@ public final class Lifetimes {
     private final Sources sources;
     private final Clock clock;
     final DoubtedUses doubted;
+    private volatile RemovalLog removals;
 
     Lifetimes(StreamDirectory streams, Sources sources, Clock clock) {
         this.streams = streams;
         this.sources = sources;
         this.clock = clock;
+        removals = new RemovalLog(clock);
         doubted = new DoubtedUses(
                 clock,
                 (stream, use) -> streams.changes.run(
@@ -58,6 +63,19 @@ public final class Lifetimes {
                                 stream.entry,
                                 record -> record.with(
                                         record.lifeAfter(use.writeMs(), use.readMs(), record.keyGoneMs())))));
+    }
+
+    public void logTo(RemovalLog log) {
+        removals = log;
+    }
+
+    /** Logs a change of the settings that remove events. The head does that for a spread stream. */
+    void changed(KeeperStream stream, StreamSettings before) {
+        String how = stream.settings().limitsChangedFrom(before);
+        Membership member = stream.membership();
+        if (!how.isEmpty() && (member == null || member.isHead())) {
+            removals.changed(stream.name(), how);
+        }
     }
 
     /** See {@link DoubtedUses#settle}. */
@@ -114,15 +132,16 @@ public final class Lifetimes {
                 || (lifetimeMs == Units.NONE && stream.settings().expireAtMs() == Units.NONE)) {
             return Long.MAX_VALUE;
         }
-        long keyLookMs =
-                stream.adoption() == null ? Long.MAX_VALUE : clock.wallMs() + Math.min(KEY_LOOK_MS, lifetimeMs / 4);
+        long keyLookMs = stream.adoption() == null
+                ? Long.MAX_VALUE
+                : clock.retentionMs() + Math.min(KEY_LOOK_MS, lifetimeMs / 4);
         return Math.min(
                 keyLookMs,
                 Math.min(Math.max(expiresMs(stream), stream.life.expiryHeldMs), finishesMs(stream, writableSinceMs)));
     }
 
     private boolean isOver(KeeperStream stream, long atMs) {
-        return atMs <= clock.wallMs()
+        return atMs <= clock.retentionMs()
                 && clock.trouble().isEmpty()
                 && !doubted.isDue(stream)
                 && !stream.isDeleted()
@@ -136,8 +155,8 @@ public final class Lifetimes {
     /** Finishes or deletes a stream whose time is over. The stream is opened first, because Redis may have newer events than the archive. */
     public Future<Void> look(KeeperStream stream, long writableSinceMs, Appends appends) {
         return noteKey(stream)
-                .compose(noted -> expiresMs(stream) <= clock.wallMs() ? expire(stream) : Future.succeededFuture())
-                .compose(kept -> stream.isDeleted() || finishesMs(stream, writableSinceMs) > clock.wallMs()
+                .compose(noted -> expiresMs(stream) <= clock.retentionMs() ? expire(stream) : Future.succeededFuture())
+                .compose(kept -> stream.isDeleted() || finishesMs(stream, writableSinceMs) > clock.retentionMs()
                         ? Future.succeededFuture()
                         : finish(stream, writableSinceMs, appends));
     }
@@ -149,7 +168,10 @@ public final class Lifetimes {
                     ExpectedEnd end = new ExpectedEnd(null, stream.newest());
                     return isOver(stream, finishesMs(stream, writableSinceMs))
                             ? appends.append(stream, 0, List.of(Finish.event(Finish.IDLE)), null, end)
-                                    .onSuccess(finished -> doubted.written(stream))
+                                    .onSuccess(finished -> {
+                                        doubted.written(stream);
+                                        removals.add(RemovalLog.Kind.FINISHED, stream.name(), 1);
+                                    })
                                     .<Void>mapEmpty()
                             : Future.succeededFuture();
                 }))
@@ -164,7 +186,7 @@ public final class Lifetimes {
     @Nullable
     Future<Void> expireIfDue(KeeperStream stream) {
         long atMs = expiresMs(stream);
-        return atMs == Long.MAX_VALUE || atMs > clock.wallMs()
+        return atMs == Long.MAX_VALUE || atMs > clock.retentionMs()
                 ? null
                 : expire(stream).otherwiseEmpty();
     }
@@ -186,9 +208,11 @@ public final class Lifetimes {
         return (collections == null ? Future.succeededFuture(0L) : collections.delayOfExpiryMs(stream))
                 .compose(delayMs -> {
                     if (delayMs == 0) {
-                        return streams.remove(stream, sources::expired).mapEmpty();
+                        return streams.remove(stream, sources::expired)
+                                .onSuccess(left -> removals.add(RemovalLog.Kind.EXPIRED, stream.name(), 1))
+                                .mapEmpty();
                     }
-                    stream.life.expiryHeldMs = clock.wallMs() + delayMs;
+                    stream.life.expiryHeldMs = clock.retentionMs() + delayMs;
                     return Future.succeededFuture();
                 });
     }

@@ -556,12 +556,14 @@ public final class StreamDirectory implements Streams {
             return Future.succeededFuture(new Created(stream, false));
         }
         long idleFromMs = stream.entry.record().idleFromMs();
+        StreamSettings before = stream.settings();
         return catalog.change(
                         stream.entry,
                         changed,
                         adoption,
                         settings -> checkWindow(stream, settings).compose(valid -> foldSorted(stream, settings)))
                 .compose(stored -> {
+                    lifetimes.changed(stream, before);
                     if (stream.entry.record().idleFromMs() != idleFromMs) {
                         lifetimes.doubted.written(stream);
                     }

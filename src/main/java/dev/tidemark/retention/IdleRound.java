@@ -105,7 +105,7 @@ public final class IdleRound {
 
     private void run() {
         while (!stopped && opening < OPENINGS_MAX && clock.trouble().isEmpty()) {
-            KeeperStream due = idle.takeDue(clock.wallMs());
+            KeeperStream due = idle.takeDue(clock.retentionMs());
             if (due == null) {
                 break;
             }

@@ -106,7 +106,7 @@ public final class LifeRound {
             beatNs = clock.monotonicNs();
             long inMs = queue.isEmpty()
                     ? BEAT_MS
-                    : Math.min(BEAT_MS, Math.max(AGAIN_MS, queue.first().atMs - clock.wallMs()));
+                    : Math.min(BEAT_MS, Math.max(AGAIN_MS, queue.first().atMs - clock.retentionMs()));
             beats = true;
             loop.schedule(inMs, () -> {
                 beats = false;
@@ -126,7 +126,10 @@ public final class LifeRound {
         if (well) {
             lifetimes.settleDoubts();
         }
-        while (well && looking.size() < LOOKS_AT_ONCE && !queue.isEmpty() && queue.first().atMs <= nowMs) {
+        while (well
+                && looking.size() < LOOKS_AT_ONCE
+                && !queue.isEmpty()
+                && queue.first().atMs <= clock.retentionMs()) {
             KeeperStream stream = Objects.requireNonNull(queue.pollFirst()).stream;
             queued.remove(stream);
             looking.add(stream);
@@ -143,7 +146,7 @@ public final class LifeRound {
                     stream.id(),
                     done.cause().getMessage());
         }
-        enqueue(stream, clock.wallMs() + (done.failed() ? RETRY_MS : AGAIN_MS));
+        enqueue(stream, clock.retentionMs() + (done.failed() ? RETRY_MS : AGAIN_MS));
         run();
     }
 }

@@ -101,7 +101,7 @@ final class PruneRound {
 
     private boolean isDue(LiveStream stream, @Nullable Look last) {
         return last == null
-                || clock.wallMs() >= last.nextMs
+                || clock.retentionMs() >= last.nextMs
                 || !last.prunable.equals(prunable(stream))
                 || !last.cut.equals(stream.archiveCut().files())
                 || !last.settings.equals(stream.settings())
@@ -136,10 +136,10 @@ final class PruneRound {
                         "the archive of {} can't be pruned now: {}",
                         stream.id(),
                         ended.cause().getMessage());
-                nextMs = clock.wallMs() + RETRY_MS;
+                nextMs = clock.retentionMs() + RETRY_MS;
             } else if (ageMs != Units.NONE && !pruned.result().equals(Position.MAX)) {
                 // A file that is old enough already waits for the tier.
-                nextMs = Math.min(nextMs, Math.max(pruned.result().ms() + ageMs + 1, clock.wallMs() + RETRY_MS));
+                nextMs = Math.min(nextMs, Math.max(pruned.result().ms() + ageMs + 1, clock.retentionMs() + RETRY_MS));
             }
             looks.put(stream.id(), new Look(stream, settings, watermark, prunable, cut, nextMs));
             next(due);
@@ -148,6 +148,6 @@ final class PruneRound {
 
     /** The first position that isn't older than an age; {@link Position#ZERO} if everything is younger. */
     private Position before(long ageMs) {
-        return ageMs < clock.wallMs() ? new Position(clock.wallMs() - ageMs, 0) : Position.ZERO;
+        return ageMs < clock.retentionMs() ? new Position(clock.retentionMs() - ageMs, 0) : Position.ZERO;
     }
 }

@@ -16,6 +16,11 @@ public interface Clock {
         return wallMs();
     }
 
+    /** The time by which data is removed and streams end, Unix milliseconds. It is below {@link #wallMs} while a long pause is in doubt. */
+    default long retentionMs() {
+        return wallMs();
+    }
+
     /** Reason why nothing may be stored with this clock now, in words; empty if there is none. */
     default String trouble() {
         return "";

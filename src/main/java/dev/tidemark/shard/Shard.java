@@ -49,6 +49,7 @@ import dev.tidemark.retention.Windows;
 import dev.tidemark.runtime.CallerContext;
 import dev.tidemark.runtime.Clock;
 import dev.tidemark.runtime.EventLoop;
+import dev.tidemark.runtime.RemovalLog;
 import dev.tidemark.runtime.StartSteps;
 import dev.tidemark.runtime.VertxLoops;
 import dev.tidemark.runtime.Workers;
@@ -100,6 +101,7 @@ public final class Shard {
     private final Found found;
     private final StartSteps steps;
     private final ShardIds ids;
+    private final RemovalLog removals;
     private final LiveLog liveLog;
 
     private final Context loop;
@@ -134,7 +136,7 @@ public final class Shard {
                 .executeBlocking(() -> {
                     fileBytes.set(LongFiles.fileBytes(
                             options.fileBytes(), state.found().data()));
-                    return new ShardIds(machine, state.found(), state, options.tier() != null, steps);
+                    return new ShardIds(machine, state.found(), state, options, steps);
                 })
                 .compose(ShardIds::begin)
                 .compose(steps::unlessStopping)
@@ -148,7 +150,8 @@ public final class Shard {
         this.options = options;
         this.ids = ids;
         this.steps = steps;
-        clock = machine.clock();
+        clock = ids.retentionClock;
+        removals = new RemovalLog(clock);
         MemoryPool memory = machine.memory();
         found = state.found();
         CallerContext callers = CallerContext.of(vertx);
@@ -175,7 +178,7 @@ public final class Shard {
         work = new BackgroundWork(vertx, steps::areStopping);
 
         storage = state.storage(new Storage.Ground(
-                machine, options, found, state.formats(), ids, keepers, managed, pressure, disk, work));
+                machine, options, found, state.formats(), ids, keepers, managed, pressure, disk, work, removals));
         sources = new AdoptedSources(
                 vertx, options.adoption(), clock, stream -> archive(stream.id()).count());
         catalog = new Catalog(
@@ -198,6 +201,8 @@ public final class Shard {
                 rules.perMinuteMax(),
                 clock,
                 callers);
+        streams.lifetimes.logTo(removals);
+        found.archive().watchPruning(this::pruned);
         found.archive().use(new LongFiles(found.data(), this::fileBounds));
         retention = new RetentionVerticle(
                 streams,
@@ -236,7 +241,7 @@ public final class Shard {
                 clock);
         sweeper = new Sweeper(erasing);
         hiding = new Hiding(erasing, sweeper, ShardCollections::proofOf);
-        aging = new Aging(erasing, hiding);
+        aging = new Aging(erasing, hiding, removals);
         lives = new LifeRound(
                 streams.lifetimes,
                 keepers,
@@ -248,6 +253,16 @@ public final class Shard {
     private FileBounds fileBounds(StreamId id) {
         KeeperStream stream = options.fileBytes() == 0 ? null : streams.find(id);
         return stream == null ? FileBounds.DAILY : FileBounds.of(options.fileBytes(), id, stream.settings());
+    }
+
+    /** Files also go with erased events, and when they only leave the disk for the tier. */
+    private void pruned(StreamId id, Position through, long events) {
+        KeeperStream stream = streams.find(id);
+        if (stream != null
+                && stream.settings().prunesArchive()
+                && through.isAfter(stream.erasure().through())) {
+            removals.add(RemovalLog.Kind.PRUNED, id.name(), events);
+        }
     }
 
     private Future<Long> eraseOverdue(LiveStream stream) {
@@ -265,7 +280,7 @@ public final class Shard {
                                             stream.erasure().horizon().next().ms()),
                                     file.last().ms(),
                                     stream.settings().archiveMaxAgeMs(),
-                                    clock.wallMs());
+                                    clock.retentionMs());
                     Optional.ofNullable(streams.find(stream.id())).ifPresent(same -> aging.erase(same, late));
                     return late.nextMs();
                 });
@@ -340,6 +355,10 @@ public final class Shard {
                 reads,
                 storage.rules().trimmable(),
                 options.data());
+        steps.undoBy(() -> {
+            removals.flush();
+            return Future.succeededFuture();
+        });
         steps.undoBy(storage::close);
         steps.undoBy(keepers::stop);
         return storage.deploy(deployed)
@@ -356,6 +375,12 @@ public final class Shard {
 
     /** Begins the work that no client asks for: audits, uploads, the ends of streams, and the folds of what a killed process has left. */
     public void beginWork() {
+        work.every(BackgroundWork.OFTEN_MS, "the time of retention can't be noted", () -> {
+            ids.retentionClock.beat();
+            ids.noteRun();
+            removals.beat();
+            return Future.succeededFuture();
+        });
         Runnable endRest = storage.beginRest(lives, VertxLoops.of(loop));
         steps.undoBy(() -> {
             endRest.run();
@@ -567,6 +592,7 @@ public final class Shard {
                 storage.folds(),
                 storage.foldFigures(),
                 retention,
+                ids.retentionClock,
                 found.archive(),
                 disk,
                 reads,

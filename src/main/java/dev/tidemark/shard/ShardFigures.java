@@ -14,6 +14,7 @@ import dev.tidemark.read.StreamReads;
 import dev.tidemark.read.audit.Audits;
 import dev.tidemark.retention.MemoryPressure;
 import dev.tidemark.retention.RetentionVerticle;
+import dev.tidemark.runtime.RetentionClock;
 import dev.tidemark.shard.state.LiveLogParts;
 import dev.tidemark.stream.Folds;
 import dev.tidemark.tier.sync.TierSync;
@@ -37,6 +38,7 @@ public record ShardFigures(
         Folds fold,
         FoldFigures foldFigures,
         RetentionVerticle retention,
+        RetentionClock retentionClock,
         Archive archive,
         DiskWatch disk,
         StreamReads reads,

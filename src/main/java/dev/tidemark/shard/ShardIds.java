@@ -12,6 +12,7 @@ import dev.tidemark.keeper.IdReservation;
 import dev.tidemark.keeper.KeeperStream;
 import dev.tidemark.runtime.CallerContext;
 import dev.tidemark.runtime.Clock;
+import dev.tidemark.runtime.RetentionClock;
 import dev.tidemark.runtime.StartSteps;
 import dev.tidemark.shard.recovery.AcknowledgedEntries;
 import dev.tidemark.shard.recovery.Evidence;
@@ -24,6 +25,7 @@ import java.util.Collection;
 import java.util.Optional;
 import java.util.concurrent.Executors;
 import java.util.function.BooleanSupplier;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -97,8 +99,12 @@ public final class ShardIds {
 
     public final IdReservation ids;
 
+    /** The shard's clock. Its time of the last run goes with the reservation. */
+    public final RetentionClock retentionClock;
+
     /** Gathers the evidence of what the previous owner left. Blocks. */
-    ShardIds(Machine machine, Found found, Store store, boolean hasTier, StartSteps steps) {
+    ShardIds(Machine machine, Found found, Store store, ShardOptions options, StartSteps steps) {
+        boolean hasTier = options.tier() != null;
         vertx = machine.vertx();
         Clock clock = machine.clock();
         this.found = found;
@@ -107,8 +113,12 @@ public final class ShardIds {
         steps.undoBy(() -> vertx.executeBlocking(Executors.callable(acknowledged::close)));
         file = found.data().reservation();
         archived = Position.max(found.archive().newest(), found.young().newest());
+        Evidence.Reserved reserved = Evidence.Reserved.in(file);
+        retentionClock = new RetentionClock(
+                clock, lastRunMs(reserved.last()), options.streams().pauseMsMax());
+        file.noteRunsAt(retentionClock::believedMs);
         before = RecoveredState.of(new Evidence(
-                Evidence.Reserved.in(file),
+                reserved,
                 Evidence.Acknowledged.in(acknowledged),
                 archived,
                 Evidence.Redis.of(found.live().facts())
@@ -141,6 +151,25 @@ public final class ShardIds {
                 clock,
                 new AcknowledgedEntries(acknowledged, before.lastIsKnown(), this::isRedisOlder),
                 found.live().liveLog().isAlone());
+    }
+
+    /** An older version, a restore and a lost Redis leave no time of the last run. The newest other time stands in for it. */
+    private long lastRunMs(ReservationFile.@Nullable Reservation last) {
+        if (file.lastRunMs() != 0) {
+            return file.lastRunMs();
+        }
+        long reservedMs = last == null ? 0 : Math.max(last.highMs(), last.stoppedMs());
+        return found.listing().streams().stream()
+                .mapToLong(StreamRecord::createdMs)
+                .reduce(Math.max(reservedMs, archived.ms()), Math::max);
+    }
+
+    /** Keeps the time of the last run fresh while no ids are needed. Doesn't block. */
+    void noteRun() {
+        long believedMs = retentionClock.believedMs();
+        if (believedMs != 0 && Math.abs(believedMs - file.lastRunMs()) > RetentionClock.STORED_EVERY_MS) {
+            ids.rewrite();
+        }
     }
 
     /** A stop of the machine may have taken whole notes, and only a note can be in doubt. */

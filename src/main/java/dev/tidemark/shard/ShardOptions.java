@@ -71,9 +71,15 @@ public record ShardOptions(
      * @param autoCreate true if an append creates its stream
      * @param max greatest number of streams; 0 for {@code auto}
      * @param perMinuteMax greatest number that are created in a minute
+     * @param pauseMsMax {@code retention_max_pause}
      */
     public record Streams(
-            StreamSettings defaults, List<StreamRule> rules, boolean autoCreate, int max, int perMinuteMax) {
+            StreamSettings defaults,
+            List<StreamRule> rules,
+            boolean autoCreate,
+            int max,
+            int perMinuteMax,
+            long pauseMsMax) {
         /** The values of {@code limits.streams: auto}, without and with the shared queue. */
         private static final int FOLDERS_MAX = 100_000;
 

@@ -64,6 +64,9 @@ final class AgingFleet {
             scene.run(world.oneOf(List.of(0L, 1_500L, 8_000L)));
             passDays(world.oneOf(List.of(1, 1, 1, 2, 5, 11)));
             if (world.oneIn(4) || step == steps - 1) {
+                scene.runUntil(
+                        "the clock is believed",
+                        () -> scene.figures().retentionClock().warning().isEmpty());
                 scene.run(SETTLED_MS);
                 devices.forEach(this::check);
             }

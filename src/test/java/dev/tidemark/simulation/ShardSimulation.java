@@ -342,7 +342,11 @@ final class ShardSimulation implements BackupTraffic.Others {
                                                 .max()
                                                 .orElseThrow())
                                 - world.time.wallMs());
-        while (world.time.elapsedMs() < Math.max(sinceMs, site.calmSinceMs()) + REST_MS) {
+        // After days without an owner, lifetimes wait for a minute.
+        boolean doubts = site.shards()
+                .anyMatch(shard -> !shard.figures().retentionClock().warning().isEmpty());
+        long restMs = REST_MS + (doubts ? 60_000 : 0);
+        while (world.time.elapsedMs() < Math.max(sinceMs, site.calmSinceMs()) + restMs) {
             world.check(world.time.elapsedMs() < endMs, "the shard never gets its archives");
             pause(1_000);
         }

@@ -14,6 +14,7 @@ import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.util.HashMap;
 import java.util.Map;
+import java.util.function.LongSupplier;
 import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
@@ -35,6 +36,9 @@ public final class ReservationFile {
 
     /** The reservation that this process has written last. */
     private @Nullable Reservation written;
+
+    private volatile long lastRunMs;
+    private volatile LongSupplier runsAtMs = () -> 0;
 
     ReservationFile(Path file) {
         this.file = file;
@@ -103,6 +107,7 @@ public final class ReservationFile {
                 throw new IOException("its format isn't known");
             }
             highestMs = json.getLong("highest_ms", 0L);
+            lastRunMs = json.getLong("last_run_ms", 0L);
             JsonObject marks = json.getJsonObject("progress", new JsonObject());
             progress = new Progress(marks.getLong("writes", 0L), marks.getLong("beat", 0L), marks.getLong("start", 0L));
             return new Reservation(
@@ -164,6 +169,16 @@ public final class ReservationFile {
         return highestMs;
     }
 
+    /** The time that the writer believed, as last read or written; 0 if unknown. Older versions drop it. Doesn't block; any thread. */
+    public long lastRunMs() {
+        return lastRunMs;
+    }
+
+    /** Lets each reservation from now on have the time that its writer believes. */
+    public void noteRunsAt(LongSupplier believedMs) {
+        runsAtMs = believedMs;
+    }
+
     /** The progress that was last read or written. Doesn't block; any thread. */
     public Progress progress() {
         return progress;
@@ -204,6 +219,10 @@ public final class ReservationFile {
         if (reservation.lossMark() != 0) {
             json.put("loss_mark", reservation.lossMark());
         }
+        long runMs = runsAtMs.getAsLong();
+        if (runMs != 0) {
+            json.put("last_run_ms", runMs);
+        }
         JsonArray frontiers = new JsonArray();
         reservation
                 .frontiers()
@@ -234,6 +253,7 @@ public final class ReservationFile {
             Disk.replace(file, format(reservation, next), forced);
             progress = next;
             written = reservation;
+            lastRunMs = runsAtMs.getAsLong();
         } catch (IOException e) {
             throw Disk.failed("the reservation of ids in " + file + " can't be written", e);
         }

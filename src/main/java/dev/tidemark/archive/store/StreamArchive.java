@@ -605,8 +605,10 @@ public final class StreamArchive implements ArchiveAppender, ArchiveCopy.Source 
                 force();
                 publish(end);
             }
+            long before = events();
             write(() -> pruning.run(
                     path(), files, archive.disk(), (missing, left) -> view = view.next(view.end(), missing, left)));
+            archive.pruneWatcher().pruned(id(), pruning.through(), before - events());
             return pruning.next();
         } finally {
             writing.unlock();

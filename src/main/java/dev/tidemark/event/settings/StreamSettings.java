@@ -219,6 +219,21 @@ public record StreamSettings(Map<Setting, Object> values) {
         return archiveMaxAgeMs() != Units.NONE || archiveMaxBytes() != Units.NONE;
     }
 
+    /** The differences in the settings that remove events or end the stream, in words; empty if there are none. */
+    public String limitsChangedFrom(StreamSettings before) {
+        return Stream.of(
+                        Setting.EVENT_MAX_AGE,
+                        Setting.ARCHIVE_MAX_AGE,
+                        Setting.ARCHIVE_MAX_BYTES,
+                        Setting.EXPIRE_AFTER,
+                        Setting.EXPIRE_AT,
+                        Setting.FINISH_AFTER_IDLE)
+                .filter(limit -> number(limit) != before.number(limit))
+                .map(limit -> limit.key() + " is " + limit.format(value(limit)) + " instead of "
+                        + limit.format(before.value(limit)))
+                .collect(Collectors.joining(", "));
+    }
+
     /** The events before this time are too old for {@code event_max_age}; 0 if none are. */
     public long agedBeforeMs(long nowMs) {
         return Math.max(0, nowMs - number(Setting.EVENT_MAX_AGE)) / ageStepMs() * ageStepMs();

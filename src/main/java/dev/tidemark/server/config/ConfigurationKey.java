@@ -256,6 +256,9 @@ public record ConfigurationKey<T>(String name, ValueForm<T> form, String default
     /** Time within which the bytes of a deleted stream leave the files that the server can't simply remove. */
     public static final ConfigurationKey<Long> ERASE_WITHIN =
             key("erase_within", ValueForm.duration("4s", "365d"), "2d");
+    /** Longest time since the last run, or jump of the clock, after which retention and expiry go on without an operator. */
+    public static final ConfigurationKey<Long> RETENTION_MAX_PAUSE =
+            key("retention_max_pause", ValueForm.durationOrNone("1h", "36500d"), "none");
     /** Bytes that the server holds for one slow subscriber. Above this, the subscriber is served at its own pace. */
     public static final ConfigurationKey<Long> SUBSCRIBER_BUFFER =
             key("subscriber_buffer", ValueForm.size("64KiB", "256MiB"), "1MiB");

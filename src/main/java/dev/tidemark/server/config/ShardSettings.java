@@ -186,7 +186,8 @@ public final class ShardSettings {
                 get(ConfigurationKey.STREAMS_RULES),
                 autoCreate,
                 get(ConfigurationKey.LIMITS_STREAMS),
-                get(ConfigurationKey.LIMITS_STREAMS_PER_MINUTE));
+                get(ConfigurationKey.LIMITS_STREAMS_PER_MINUTE),
+                get(ConfigurationKey.RETENTION_MAX_PAUSE));
     }
 
     private LiveLogParts.Options redis(String prefix, boolean takePrefix) {

@@ -27,9 +27,6 @@ import org.jspecify.annotations.Nullable;
 
 /** The named checks of {@code /health/ready}. Any thread. */
 public final class HealthChecks implements Health {
-    /** Greatest lead of ids over the clock that is normal, after bursts and starts. */
-    private static final long AHEAD_MS_MAX = 15_000;
-
     private final ShardFigures shard;
     private final List<String> metricsOf;
     private final Consumer<Scrape> processMetrics;
@@ -236,10 +233,8 @@ public final class HealthChecks implements Health {
             return check("keepers", Status.FAILING, "appends are refused: " + clock.trouble());
         }
         List<String> warnings = new ArrayList<>(List.of(shard.keepers().brokeDownLately(), clock.doubt()));
-        long aheadMs = shard.ids().usedMs() - clock.wallMs();
-        if (aheadMs > AHEAD_MS_MAX) {
-            warnings.add("ids are " + aheadMs / 1_000 + " s ahead of the clock: it was set back, or was ahead before");
-        }
+        warnings.add(shard.retentionClock().warning());
+        warnings.add(IdsAhead.warning(shard.ids(), shard.streams().view(), clock.wallMs()));
         String refusing = shard.keepers().refusing();
         warnings.add(refusing.isEmpty() ? "" : "appends are refused: " + refusing);
         shard.streams().conflicts().stream().findFirst().ifPresent(conflict -> {

@@ -21,6 +21,7 @@ import dev.tidemark.retention.RetentionVerticle;
 import dev.tidemark.retention.TierRules;
 import dev.tidemark.runtime.Clock;
 import dev.tidemark.runtime.EventLoop;
+import dev.tidemark.runtime.RemovalLog;
 import dev.tidemark.runtime.Workers;
 import dev.tidemark.shard.BackgroundWork;
 import dev.tidemark.shard.DiskWatch;
@@ -66,13 +67,14 @@ public interface Storage extends LastOwner {
             ManagedLiveLog managed,
             MemoryPressure pressure,
             DiskWatch disk,
-            BackgroundWork work) {
+            BackgroundWork work,
+            RemovalLog removals) {
         Vertx vertx() {
             return machine.vertx();
         }
 
         Clock clock() {
-            return machine.clock();
+            return ids.retentionClock;
         }
 
         LiveLog liveLog() {

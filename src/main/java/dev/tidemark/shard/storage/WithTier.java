@@ -14,6 +14,7 @@ import dev.tidemark.keeper.StreamVisits;
 import dev.tidemark.read.audit.Audits;
 import dev.tidemark.retention.RetentionVerticle;
 import dev.tidemark.retention.TierRules;
+import dev.tidemark.runtime.RemovalLog;
 import dev.tidemark.runtime.Workers;
 import dev.tidemark.shard.BackgroundWork;
 import dev.tidemark.stream.LiveStream;
@@ -231,6 +232,11 @@ public class WithTier extends OnDisk {
         @Override
         public Collection<? extends LiveStream> streams() {
             return WithTier.this.streams().view();
+        }
+
+        @Override
+        public void pruned(StreamId stream, long bytes) {
+            ground.removals().add(RemovalLog.Kind.PRUNED_IN_TIER, stream.name(), bytes);
         }
 
         @Override

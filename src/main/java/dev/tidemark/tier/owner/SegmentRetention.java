@@ -77,7 +77,7 @@ final class SegmentRetention {
         StreamSettings settings = stream.settings();
         FileRule rule = new FileRule(settings.roll(), stream.id().generation());
         List<SegmentChain.Part> parts = segments.parts();
-        long oldestMs = settings.archiveMaxAgeMs() == Units.NONE ? 0 : clock.wallMs() - settings.archiveMaxAgeMs();
+        long oldestMs = settings.archiveMaxAgeMs() == Units.NONE ? 0 : clock.retentionMs() - settings.archiveMaxAgeMs();
         long bytes = segments.bytes();
         int gone = 0;
         while (gone < free && unread == null) {

@@ -7,6 +7,7 @@ import dev.tidemark.event.settings.StreamSettings;
 import dev.tidemark.tier.owner.TierObjects.Unconfirmed;
 import dev.tidemark.tier.owner.TierUpload.Source;
 import java.io.IOException;
+import java.util.function.ObjLongConsumer;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -24,6 +25,7 @@ final class StreamUpload {
     private final TierObjects objects;
     private final boolean filesLeave;
     private final SegmentRetention retention;
+    private final ObjLongConsumer<StreamId> pruned;
 
     Source source;
     /** True if the local archive was opened, so that its W is known. */
@@ -52,7 +54,8 @@ final class StreamUpload {
     /** W when the present turn began. */
     private Position turnEnd = Position.ZERO;
 
-    StreamUpload(Source source, TierObjects objects, boolean filesLeave) {
+    StreamUpload(Source source, TierObjects objects, boolean filesLeave, ObjLongConsumer<StreamId> pruned) {
+        this.pruned = pruned;
         this.source = source;
         this.objects = objects;
         this.filesLeave = filesLeave;
@@ -155,7 +158,10 @@ final class StreamUpload {
             recorded = source.settings();
             recordedRevision = source.revision();
         }
-        objects.prune(source, retention);
+        long prunedBytes = objects.prune(source, retention);
+        if (prunedBytes > 0 && source.settings().prunesArchive()) {
+            pruned.accept(id(), prunedBytes);
+        }
         objects.learnStart(id(), archive, filesLeave, filesExpire());
     }
 

@@ -522,18 +522,20 @@ class TierObjects {
                 localBegin(source.archive().get()));
     }
 
-    /** Removes the segments that are {@link #expired}. */
-    void prune(TierUpload.Source source, SegmentRetention retention) throws IOException {
+    /** Removes the segments that are {@link #expired}, and gives their bytes. */
+    long prune(TierUpload.Source source, SegmentRetention retention) throws IOException {
         StreamId stream = source.id();
         int gone = expired(source, retention);
         while (gone == SegmentRetention.UNDECIDED) {
             retention.readFoot(index.of(stream).segments());
             gone = expired(source, retention);
         }
+        long bytes = 0;
         if (gone > 0) {
             StreamObjects objects = StreamObjects.of(stream);
             SegmentChain segments = index.of(objects).segments();
             SegmentChain left = segments.from(gone);
+            bytes = segments.bytes() - left.bytes();
             String marker = objects.pruned(left.skipped());
             writer.putText(marker, "{}\n");
             index.put(objects, new Copied(left, start(left)));
@@ -549,6 +551,7 @@ class TierObjects {
                 }
             }
         }
+        return bytes;
     }
 
     /** Segments that were replaced a short while ago have deleted streams too. */

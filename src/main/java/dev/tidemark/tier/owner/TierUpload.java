@@ -151,6 +151,9 @@ public final class TierUpload {
         /** Makes sure that the shared queue tells of a deletion. Otherwise its copy would bring the stream back. */
         default void buryInQueue(StreamId stream) throws IOException {}
 
+        /** Reports the bytes of segments that a stream's limits have removed. */
+        default void pruned(StreamId stream, long bytes) {}
+
         /** The newest format that the streams in the shared queue may have. The queue's own record doesn't show that. */
         default int format() {
             return 1;
@@ -413,7 +416,8 @@ public final class TierUpload {
 
     @CanIgnoreReturnValue
     private StreamUpload add(Source source) {
-        StreamUpload stream = streams.computeIfAbsent(source.id(), id -> new StreamUpload(source, objects, filesLeave));
+        StreamUpload stream = streams.computeIfAbsent(
+                source.id(), id -> new StreamUpload(source, objects, filesLeave, sources::pruned));
         stream.source = source;
         again.add(stream);
         return stream;

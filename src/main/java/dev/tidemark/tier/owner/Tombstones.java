@@ -76,7 +76,7 @@ public final class Tombstones {
         List<String> untimed = new ArrayList<>();
         for (ObjectStore.Stored object : store.list(ROOT)) {
             Matcher timed = TIMED.matcher(object.name());
-            if (timed.matches() && clock.wallMs() - Long.parseLong(timed.group(1)) >= keptMs) {
+            if (timed.matches() && clock.retentionMs() - Long.parseLong(timed.group(1)) >= keptMs) {
                 deletions.soon(object.name());
             } else if (object.name().endsWith("/" + NAME)) {
                 untimed.add(object.name());

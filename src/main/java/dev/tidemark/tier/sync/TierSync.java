@@ -98,6 +98,9 @@ public final class TierSync {
         /** True if older files have left a folder, so that readers must know where its copy begins. Blocks. */
         boolean isPruned(StreamId folder);
 
+        /** See {@link TierUpload.Sources#pruned}. */
+        void pruned(StreamId stream, long bytes);
+
         /** Lets an idle stream be among {@link #streams}; null if it is gone. */
         @Nullable
         LiveStream wake(StreamId stream);
@@ -285,6 +288,11 @@ public final class TierSync {
                 throw new IOException(
                         "the shared queue can't note the deletion of " + stream + ": " + e.getMessage(), e);
             }
+        }
+
+        @Override
+        public void pruned(StreamId stream, long bytes) {
+            shard.pruned(stream, bytes);
         }
 
         @Override
