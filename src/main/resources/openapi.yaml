@@ -2608,6 +2608,9 @@ components:
           description: So many events may wait for their key outside `max_pending`. Missing if it isn't set.
           type: integer
           format: int64
+        paused:
+          description: True while takes deliver nothing. Missing otherwise.
+          type: boolean
         order_key:
           description: The path of a key. At most one event of a key is held, and its events come in order. Missing if there is none.
           type: string
@@ -2660,6 +2663,10 @@ components:
           type: [integer, 'null']
           format: int64
           examples: [20000]
+        paused:
+          description: While this is true, takes deliver nothing. Acknowledgements still work.
+          type: [boolean, 'null']
+          examples: [false]
         order_key:
           description: The path of a key, as in filters, whose events are delivered in turn. Fixed at creation. Not with `ordered`.
           type: [string, 'null']
@@ -2724,7 +2731,7 @@ components:
           type: integer
           format: int64
         trouble:
-          description: The reason why takes give nothing new, or a warning of a mistyped path or of retention. Missing if nothing is wrong.
+          description: The reason why takes give nothing new, or a warning of a mistyped path, an odd due time or retention. Missing if nothing is wrong.
           type: string
         consumer_count: {$ref: '#/components/schemas/Count'}
         consumers:

@@ -2,9 +2,12 @@ package dev.tidemark.cli;
 
 import dev.tidemark.cli.terminal.Arguments;
 import dev.tidemark.cli.terminal.CommandFailure;
+import dev.tidemark.cli.terminal.GroupStart;
 import dev.tidemark.cli.terminal.ServerOptions;
 import dev.tidemark.cli.terminal.Terminal;
+import dev.tidemark.cli.terminal.TimeArgument;
 import dev.tidemark.client.Group;
+import dev.tidemark.client.GroupInfo;
 import dev.tidemark.client.PendingEvent;
 import dev.tidemark.client.TidemarkClient;
 import dev.tidemark.client.wire.JsonText;
@@ -26,13 +29,12 @@ import picocli.CommandLine.Parameters;
 /** {@code groups}: manages the consumer groups of a stream. Each subcommand is a method. */
 @Command(
         name = "groups",
-        description =
-                "List, show, create, change, move or delete consumer groups, and retry or discard their dead letters.",
+        description = "List, show, create, change, move or delete consumer groups, and retry or discard their jobs.",
         addMethodSubcommands = false)
 final class GroupsCommand implements Runnable {
     static final List<String> SUBCOMMANDS =
             List.of("list", "show", "create", "set", "move", "retry", "discard", "delete");
-    private static final String SETTING = "A setting, such as ack_wait=5m or ordered=true; null resets it.";
+    private static final String SETTING = "A setting, such as ack_wait=5m or paused=true; null resets it.";
 
     private final Terminal terminal;
 
@@ -82,10 +84,7 @@ final class GroupsCommand implements Runnable {
                     @Nullable
                     String stream) {
         if (stream == null) {
-            if (wide) {
-                throw CommandFailure.usage("--wide needs a STREAM");
-            }
-            AllGroups.print(server, terminal);
+            AllGroups.print(server, terminal, wide || terminal.outIsTerminal());
             return;
         }
         String name = Arguments.stream(stream);
@@ -148,11 +147,14 @@ final class GroupsCommand implements Runnable {
                             index = "2..*",
                             arity = "0..*",
                             paramLabel = "KEY=VALUE",
-                            description = {SETTING, "The start is after=earliest (default), latest, a cursor or an id."
+                            description = {
+                                SETTING,
+                                "The start is after=earliest (default), latest, a cursor, an id or a time."
                             })
                     @Nullable
                     List<String> written) {
-        Map<String, @Nullable Object> settings = Arguments.settings(written == null ? List.of() : written);
+        Map<String, @Nullable Object> settings = GroupStart.in(
+                Arguments.settings(written == null ? List.of() : written), named.stream(), server, terminal);
         boolean created = ask(named, group -> group.create(settings));
         print(named, created ? "created" : settings.containsKey("after") ? "exists, and wasn't moved" : "exists");
     }
@@ -177,10 +179,21 @@ final class GroupsCommand implements Runnable {
     @Command(description = "Set a group's position. Pending events stay.", mixinStandardHelpOptions = true)
     void move(
             @Mixin Named named,
-            @Parameters(index = "2", paramLabel = "AFTER", description = "earliest, latest, a cursor or an id.")
+            @Parameters(
+                            index = "2",
+                            paramLabel = "AFTER",
+                            description = "earliest, latest, a cursor, an id, or a time: " + TimeArgument.FORMS
+                                    + ". A date alone is UTC.")
                     String after) {
-        String position = ask(named, group -> group.move(after)).position();
+        String place = GroupStart.of(after, named.stream(), server, terminal);
+        GroupInfo moved = ask(named, group -> group.move(place));
+        String position = moved.position();
         print(named, position == null ? "goes on with the earliest event" : "goes on after " + position);
+        if (moved.pending() > 0) {
+            terminal.note(moved.pending()
+                    + (moved.pending() == 1 ? " pending or scheduled job stays" : " pending or scheduled jobs stay")
+                    + "; 'tidemark groups discard STREAM GROUP --pending' discards such jobs");
+        }
     }
 
     @Command(description = "Redeliver dead letters.", mixinStandardHelpOptions = true)
@@ -209,39 +222,53 @@ final class GroupsCommand implements Runnable {
         }
     }
 
-    @Command(description = "Discard dead letters. The stream's events stay.", mixinStandardHelpOptions = true)
+    @Command(
+            description = "Discard dead letters, or pending jobs. The stream's events stay.",
+            mixinStandardHelpOptions = true)
     void discard(
             @Mixin Named named,
             @Option(names = "--yes", description = "Don't ask for confirmation on a terminal.") boolean yes,
             @Option(names = "--all", description = "Discard all dead letters of the group.") boolean all,
+            @Option(
+                            names = "--pending",
+                            description =
+                                    "Discard pending jobs instead, also scheduled and held ones: those named, or all.")
+                    boolean pending,
             @Parameters(index = "2..*", arity = "0..*", paramLabel = "ID", description = "The events.") @Nullable
                     List<String> ids) {
-        if (all == (ids != null)) {
-            throw CommandFailure.usage("name either the ids of dead letters or --all");
+        if (ids == null ? !all && !pending : all) {
+            throw CommandFailure.usage("name either the ids of dead letters or --all; --pending discards pending jobs");
         }
-        if (all && !yes && !terminal.agrees("Discard all dead letters of the group '" + named.group() + "'?")) {
+        String kind = pending ? "pending job" : "dead letter";
+        if (ids == null
+                && !yes
+                && !terminal.agrees("Discard all " + kind + "s of the group '" + named.group() + "'?")) {
             throw CommandFailure.refused("nothing was discarded");
         }
-        report(named, ask(named, group -> acknowledgeDead(group, ids)), "dead letter", "discarded");
+        report(named, ask(named, group -> acknowledgeListed(group, pending, ids)), kind, "discarded");
+        if (pending && ids == null && ask(named, Group::show).behindMs().orElse(0) > 0) {
+            terminal.note(
+                    "jobs that the group hasn't reached stay; 'tidemark groups move STREAM GROUP latest' skips them");
+        }
     }
 
     /**
-     * Acknowledges only ids that are listed as dead, because an ack would also end a pending event.
+     * Acknowledges only ids that are listed as dead, or as pending, because an ack ends both kinds.
      *
      * @param ids null for all
      */
-    private static Group.Settled acknowledgeDead(Group group, @Nullable List<String> ids) {
+    private static Group.Settled acknowledgeListed(Group group, boolean pending, @Nullable List<String> ids) {
         Set<String> unseen = new LinkedHashSet<>(ids == null ? List.of() : ids);
         int count = 0;
         String after = null;
         do {
-            Group.Page page = group.dead(after);
-            List<String> dead = page.events().stream()
+            Group.Page page = pending ? group.pending(null, after) : group.dead(after);
+            List<String> listed = page.events().stream()
                     .map(Group.Pending::id)
                     .filter(id -> ids == null || unseen.contains(id))
                     .toList();
-            dead.forEach(unseen::remove);
-            count += dead.isEmpty() ? 0 : group.ack(dead).count();
+            listed.forEach(unseen::remove);
+            count += listed.isEmpty() ? 0 : group.ack(listed).count();
             after = page.next();
         } while (after != null && (ids == null || !unseen.isEmpty()));
         return new Group.Settled(count, List.copyOf(unseen));

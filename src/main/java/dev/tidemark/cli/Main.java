@@ -156,6 +156,10 @@ public final class Main {
                             ? "; settings of the group are given as --set KEY=VALUE, and a command comes after --"
                             : nearest);
         }
+        if (command.name().equals("streams") && Set.of("rename", "move", "mv").contains(typed)) {
+            return "a stream can't be renamed; stop its writers, run 'tidemark export OLD > FILE' and 'tidemark import NEW FILE',"
+                    + " and delete the old stream. Settings and groups aren't copied";
+        }
         OptionSpec filter = command.findOption("--filter");
         boolean filters = filter != null && !filter.originalStringValues().isEmpty();
         return command.subcommands().isEmpty()

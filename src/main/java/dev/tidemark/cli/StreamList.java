@@ -35,17 +35,34 @@ final class StreamList {
 
     String line(JsonFields stream) {
         boolean known = stream.has("live_bytes");
-        double bytes = stream.number("live_bytes", 0) + stream.number("archive_bytes", 0);
         return line(
                         name(stream),
                         stream.text("appended", "-"),
                         stream.text("live_events", "-"),
                         stream.text("archived_events", "-"),
-                        known ? size(bytes) : "-",
+                        known ? size((double) bytes(stream)) : "-",
                         age(stream, stream.text("earliest", "")),
                         age(stream, newest(stream)),
                         rate(stream))
                 + spread(stream) + (stream.isTrue("finished") ? "  finished" : "") + "\n";
+    }
+
+    /** The column {@code SIZE}; 0 if it isn't known. */
+    static long bytes(JsonFields stream) {
+        return stream.number("live_bytes", 0) + stream.number("archive_bytes", 0);
+    }
+
+    /** A last line with the size of all streams. */
+    static String sum(List<JsonFields> streams) {
+        long live = streams.stream()
+                .mapToLong(stream -> stream.number("live_bytes", 0))
+                .sum();
+        long all = streams.stream().mapToLong(StreamList::bytes).sum();
+        long unknown =
+                streams.stream().filter(stream -> !stream.has("live_bytes")).count();
+        return streams.size() + (streams.size() == 1 ? " stream: " : " streams: ") + size((double) all) + ", of which "
+                + size((double) (all - live)) + " in archives and " + size((double) live) + " in Redis"
+                + (unknown == 0 ? "" : "; the size of " + unknown + " isn't known now") + "\n";
     }
 
     /** A remark behind the columns of a spread stream. */

@@ -14,9 +14,11 @@ import dev.tidemark.event.id.Problem;
 import java.io.IOException;
 import java.io.InputStream;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.concurrent.CopyOnWriteArrayList;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
@@ -36,6 +38,10 @@ final class StreamsCommand implements Runnable {
 
     private static final String TOTAL = "List also the number of all appended events (default on a terminal).";
 
+    private static final String PREFIX = "Only streams whose names begin with this.";
+    private static final String SORT = "name (default), or size: the largest first, and a last line with the sum.";
+    private static final String YES = "Don't ask on a terminal before a limit removes events.";
+
     private final Terminal terminal;
 
     /** Options of the server, allowed before and after a subcommand. */
@@ -45,13 +51,19 @@ final class StreamsCommand implements Runnable {
     @Option(names = "--total", description = TOTAL)
     private boolean total;
 
+    @Option(names = "--prefix", paramLabel = "TEXT", description = PREFIX)
+    private @Nullable String commonPrefix;
+
+    @Option(names = "--sort", paramLabel = "ORDER", description = SORT)
+    private @Nullable String commonSort;
+
     StreamsCommand(Terminal terminal) {
         this.terminal = terminal;
     }
 
     @Override
     public void run() {
-        list(false, "");
+        list(false, null, null);
     }
 
     @Command(
@@ -62,18 +74,25 @@ final class StreamsCommand implements Runnable {
             mixinStandardHelpOptions = true)
     void list(
             @Option(names = "--total", description = TOTAL) boolean asked,
-            @Option(
-                            names = "--prefix",
-                            paramLabel = "TEXT",
-                            defaultValue = "",
-                            description = "Only streams whose names begin with this.")
-                    String prefix) {
+            @Option(names = "--prefix", paramLabel = "TEXT", description = PREFIX) @Nullable String prefix,
+            @Option(names = "--sort", paramLabel = "ORDER", description = SORT) @Nullable String sort) {
+        String order = sort != null ? sort : Objects.requireNonNullElse(commonSort, "name");
+        if (!order.equals("name") && !order.equals("size")) {
+            throw CommandFailure.usage("--sort is '" + Problem.quote(order) + "'; allowed is name or size");
+        }
         int unused = server.ask(client -> {
-            List<JsonFields> streams = all(client, prefix);
+            List<JsonFields> streams =
+                    all(client, prefix != null ? prefix : Objects.requireNonNullElse(commonPrefix, ""));
+            if (order.equals("size")) {
+                streams.sort(Comparator.comparingLong(StreamList::bytes).reversed());
+            }
             StreamList list =
                     new StreamList(System.currentTimeMillis(), streams, asked || total || terminal.outIsTerminal());
             terminal.print(list.heading());
             streams.forEach(stream -> terminal.print(list.line(stream)));
+            if (order.equals("size")) {
+                terminal.print(StreamList.sum(streams));
+            }
             return streams.size();
         });
         terminal.flush();
@@ -118,6 +137,11 @@ final class StreamsCommand implements Runnable {
         return JsonFields.of(call(client, "GET", Map.of(), "streams", stream));
     }
 
+    /** An object inside another; an empty one if it is missing. */
+    static JsonFields part(JsonFields whole, String key) {
+        return JsonFields.of(Objects.requireNonNullElse(whole.raw(key), new byte[] {'{', '}'}));
+    }
+
     static byte[] call(TidemarkClient client, String method, Map<String, String> query, String... path) {
         try (InputStream answer = client.call(method, query, path)) {
             return answer.readAllBytes();
@@ -139,6 +163,7 @@ final class StreamsCommand implements Runnable {
 
     @Command(description = "Create a stream, or change settings of one that exists.", mixinStandardHelpOptions = true)
     void create(
+            @Option(names = "--yes", description = YES) boolean yes,
             @Option(names = "--set", paramLabel = "KEY=VALUE", description = "The same as KEY=VALUE without --set.")
                     @Nullable
                     List<String> set,
@@ -161,13 +186,17 @@ final class StreamsCommand implements Runnable {
         written.addAll(more == null ? List.of() : more);
         Map<String, @Nullable Object> settings = Arguments.settings(written);
         String name = Arguments.stream(stream);
-        boolean created = server.ask(client -> client.create(name, settings));
+        boolean created = server.ask(client -> {
+            announce(client, name, settings, yes);
+            return client.create(name, settings);
+        });
         print(stream + (created ? ": created\n" : ": exists; settings merged\n"));
         CollectionHint.ofPattern(name).ifPresent(terminal::note);
     }
 
     @Command(description = "Change settings of a stream.", mixinStandardHelpOptions = true)
     void set(
+            @Option(names = "--yes", description = YES) boolean yes,
             @Parameters(index = "0", paramLabel = "NAME", description = "Name of the stream.") String stream,
             @Parameters(
                             index = "1..*",
@@ -180,9 +209,19 @@ final class StreamsCommand implements Runnable {
         boolean unused = server.ask(client -> {
             // A mistyped name must not create a stream.
             JsonFields found = one(client, name);
+            announce(client, name, settings, yes);
             return client.create(found.text("stream", name), settings);
         });
         print(stream + ": " + Problem.visible(String.join(" ", changes)) + "\n");
+    }
+
+    /** Names the events that the settings remove, and asks if a person is there. */
+    private void announce(TidemarkClient client, String name, Map<String, @Nullable Object> settings, boolean yes) {
+        List<String> warnings = LimitWarning.of(client, name, settings, System.currentTimeMillis());
+        warnings.forEach(warning -> terminal.note(name + ": " + warning));
+        if (!warnings.isEmpty() && !yes && !terminal.agrees("Change the settings? Removed events are gone for good.")) {
+            throw CommandFailure.refused("nothing was changed");
+        }
     }
 
     @Command(
@@ -226,11 +265,25 @@ final class StreamsCommand implements Runnable {
             throw CommandFailure.refused("nothing was deleted");
         }
         List<String> hints = new CopyOnWriteArrayList<>();
-        byte[] answer = server.askWithHints(hints::add, client -> call(client, "DELETE", Map.of(), "streams", name));
+        byte[] answer = server.askWithHints(hints::add, client -> deleteOne(client, name));
         print(stream + ": deleted\n");
         hints.forEach(terminal::note);
         if (answer.length > 0) {
             terminal.note(JsonFields.of(answer).text("warning", ""));
+        }
+    }
+
+    /** A name that ends like a prefix would get the advice for readers, to create a collection. */
+    private static byte[] deleteOne(TidemarkClient client, String name) {
+        try {
+            return call(client, "DELETE", Map.of(), "streams", name);
+        } catch (TidemarkException e) {
+            if (e.status() == 404 && name.matches("(?s).*[/*>#]")) {
+                throw CommandFailure.refused(
+                        "no stream has the name '" + Problem.quote(name)
+                                + "'; this command deletes one stream at a time, and 'tidemark streams --prefix TEXT' lists those of a prefix");
+            }
+            throw e;
         }
     }
 

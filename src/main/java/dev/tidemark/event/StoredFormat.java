@@ -64,7 +64,10 @@ public final class StoredFormat {
     /** The format that brought roll files of several days. It concerns only a data directory: copies hold events, not files. */
     public static final int LONG_FILES = 11;
 
-    /** The newest format that a stream's record or events can need. */
+    /** The format that brought groups with {@code paused}. */
+    public static final int PAUSED_GROUPS = 11;
+
+    /** The newest format that only streams can begin. A data directory's newer one says nothing about its streams. */
     public static final int STREAMS = 10;
 
     private StoredFormat() {}

@@ -21,6 +21,7 @@ import org.jspecify.annotations.Nullable;
  * @param waitingMax so many events may wait for their key outside {@code pendingMax}; 0 if it isn't set
  * @param delayMs each event is due this long after its own time; 0 if it isn't set
  * @param dueAt the path of an event's due time; null for none; fixed at creation
+ * @param paused true while takes and claims deliver nothing
  */
 public record GroupSettings(
         long ackWaitMs,
@@ -32,10 +33,11 @@ public record GroupSettings(
         @Nullable String orderKey,
         int waitingMax,
         long delayMs,
-        @Nullable String dueAt) {
+        @Nullable String dueAt,
+        boolean paused) {
 
     public static final GroupSettings DEFAULT =
-            new GroupSettings(30_000, 10, 1_000, false, null, false, null, 0, 0, null);
+            new GroupSettings(30_000, 10, 1_000, false, null, false, null, 0, 0, null, false);
 
     /** The settings with which a group behaves as in Redis. */
     public static final Map<String, @Nullable Object> OF_REDIS =
@@ -66,6 +68,9 @@ public record GroupSettings(
 
     /** The oldest {@link StoredFormat} whose servers understand a journal with these settings. */
     public int storedFormat() {
+        if (paused) {
+            return StoredFormat.PAUSED_GROUPS;
+        }
         if (waitingMax > 0 || delayMs > 0 || dueAt != null) {
             return StoredFormat.WAITING_JOBS;
         }
@@ -86,7 +91,9 @@ public record GroupSettings(
         all.putIfAbsent("max_waiting", null);
         all.putIfAbsent("delay", null);
         all.put("due_at", dueAt);
+        all.put("paused", paused);
         Map<String, @Nullable Object> defaults = DEFAULT.written();
+        defaults.put("paused", false);
         changes.forEach((key, value) -> {
             if (!all.containsKey(key)) {
                 throw Problem.badParameter(
@@ -111,7 +118,8 @@ public record GroupSettings(
                 orderKey(all.get(KeyPath.SETTING)),
                 all.get("max_waiting") == null ? 0 : (int) count(all, "max_waiting", GroupLimits.KEPT_MAX, ", or null"),
                 all.get("delay") == null ? 0 : durationMs(all, "delay", GroupLimits.GROUP_DELAY_MS_MAX, ", or null"),
-                dueAt(all.get("due_at")));
+                dueAt(all.get("due_at")),
+                isSecond(all, "paused", "false", "true"));
     }
 
     /** All settings as users write them. */
@@ -135,6 +143,9 @@ public record GroupSettings(
         }
         if (dueAt != null) {
             written.put("due_at", dueAt);
+        }
+        if (paused) {
+            written.put("paused", true);
         }
         return written;
     }

@@ -50,6 +50,9 @@ public interface Source {
     /** The ordinal of the newest event; -1 if the stream isn't open, or if its ordinals don't rise with its ids. */
     long lastOrdinal();
 
+    /** A position up to which all events are final, as far as that is known without a read; else {@link Position#ZERO}. */
+    Position newest();
+
     /** The id of the stream's finish; null if it has none, or isn't open. */
     @Nullable
     Position finish();

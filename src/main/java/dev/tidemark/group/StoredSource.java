@@ -123,6 +123,14 @@ public final class StoredSource implements Source {
     }
 
     @Override
+    public Position newest() {
+        StreamSnapshot snapshot = stream.snapshot();
+        return stream.membership() == null && snapshot.isOpen()
+                ? Position.min(snapshot.tail(), snapshot.frontier())
+                : Position.ZERO;
+    }
+
+    @Override
     public @Nullable Position finish() {
         Finish finish = stream.finish();
         return finish == null ? null : finish.id();

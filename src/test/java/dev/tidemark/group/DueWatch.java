@@ -21,6 +21,9 @@ final class DueWatch {
     /** The times in the payloads. */
     final Map<Position, Long> written = new HashMap<>();
 
+    /** The earliest time that the clock has shown while an event existed, and its stream's ids were far ahead. */
+    final Map<Position, Long> aheadAtMs = new HashMap<>();
+
     /** True once a move or a lost record may have undone postponements. */
     boolean isUndone;
 
@@ -88,7 +91,8 @@ final class DueWatch {
         GroupSettings settings = group.settings;
         long nowMs = latestWallMs.getAsLong();
         check(settings.dueAt() == null || nowMs >= written.getOrDefault(id, 0L), id + " comes before its due_at");
-        check(settings.delayMs() == 0 || nowMs >= id.ms() + settings.delayMs(), id + " comes before its delay is over");
+        long sinceMs = Math.min(id.ms(), aheadAtMs.getOrDefault(id, Long.MAX_VALUE));
+        check(settings.delayMs() == 0 || nowMs >= sinceMs + settings.delayMs(), id + " comes before its delay is over");
         if (!isUndone) {
             check(nowMs >= group.postponed.getOrDefault(id, 0L), id + " comes before its postponement is over");
             check(

@@ -137,6 +137,12 @@ final class GroupHistory {
                 .forEach(id -> acknowledged.putIfAbsent(id, new Acknowledged(++ticks.now, journal)));
     }
 
+    /** The same for listed pending events, which no consumer may have seen. */
+    Consumer<Position> discards(List<Position> ids) {
+        given.addAll(ids);
+        return acknowledges(ids);
+    }
+
     /** Notes a take. Gives the check of its answer. */
     Consumer<Taken> takes(Take take) {
         long sentTick = ++ticks.now;

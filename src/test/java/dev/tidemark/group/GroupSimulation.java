@@ -32,7 +32,8 @@ import java.util.stream.IntStream;
  * <p>Fault model: the process is killed with anything under way; a new owner takes over while the old one goes on, and only the expected end
  * keeps them apart; appends to the journal fail before or after they have stored any of their records; Redis is lost with the process, and
  * the journal goes back to its archive; records between snapshots are damaged; the stream's Redis or archive is away; retention and others
- * remove events; consumers hang, give up on a take, or repeat it; hours pass. With waiting jobs, days pass too, and the clock steps.
+ * remove events; consumers hang, give up on a take, or repeat it; hours pass. With waiting jobs, days pass too, and the clock steps. An
+ * operator may pause groups, and discard their pending events.
  */
 final class GroupSimulation {
 
@@ -76,6 +77,13 @@ final class GroupSimulation {
     private long tickets;
     int deliveries;
 
+    /** Null if nobody pauses or discards. */
+    private Random operator;
+
+    private final Set<GroupId> paused = new HashSet<>();
+    int takesInPauses;
+    int discarded;
+
     GroupSimulation(long seed, GroupMutant mutant, boolean withKeys, boolean waits) {
         this.waits = waits;
         this.mutant = mutant;
@@ -90,6 +98,12 @@ final class GroupSimulation {
         if (waits) {
             journal.watch = journal.watch.andThen(dueWatch::see);
         }
+    }
+
+    /** Lets an operator pause groups, and discard their pending events. The operator has draws of its own. */
+    GroupSimulation withOperator(long seed) {
+        operator = new Random(new SplittableRandom(~seed).nextLong());
+        return this;
     }
 
     private GroupProcess owner() {
@@ -159,6 +173,9 @@ final class GroupSimulation {
         }
         for (int i = 0; i < steps; i++) {
             step();
+            if (operator != null && operator.nextInt(25) == 0) {
+                steer(groups.get(operator.nextInt(groups.size())));
+            }
             if (random.nextInt(3) == 0) {
                 world.drain();
             }
@@ -204,6 +221,13 @@ final class GroupSimulation {
             world.stepClock(pick(List.of(-60_000, -1_000, 1_000, 60_000)));
         }
         trace.add("the clock shows " + world.wallMs());
+        noteIdsAhead();
+    }
+
+    private void noteIdsAhead() {
+        if (waits && world.position(world.all.size()).ms() > world.wallMs() + 15_000) {
+            world.all.forEach(event -> dueWatch.aheadAtMs.merge(event.id(), world.wallMs(), Math::min));
+        }
     }
 
     // ---- the stream
@@ -226,6 +250,7 @@ final class GroupSimulation {
             keysById.put(world.all.get(n - 1).id(), key);
             dueWatch.written.put(world.position(n), dueMs);
         }
+        noteIdsAhead();
     }
 
     private void stream() {
@@ -309,6 +334,40 @@ final class GroupSimulation {
         }
     }
 
+    // ---- the operator
+
+    /** Ends all calls first, so that each later one lies wholly inside or outside the pause. */
+    private void steer(GroupHistory group) {
+        calm();
+        kill();
+        if (operator.nextInt(3) == 0) {
+            discard(group);
+        } else {
+            pause(group, !paused.contains(group.id));
+        }
+    }
+
+    private void pause(GroupHistory group, boolean pauses) {
+        trace.add(group.id.name() + " paused=" + pauses);
+        now(owner().groups.put(group.id, Start.EARLIEST, Map.of("paused", pauses), Groups.Existing.CHANGE));
+        var unused = pauses ? paused.add(group.id) : paused.remove(group.id);
+    }
+
+    /** Makes the calls of {@code groups discard --pending}. The history then demands that these events never come again. */
+    private void discard(GroupHistory group) {
+        Groups at = owner().groups;
+        PendingQuery all = new PendingQuery(false, Position.ZERO, Position.MAX, null, 0, 10_000, true);
+        List<Position> ids = now(at.pending(group.id, all)).events().stream()
+                .map(PendingPage.Event::id)
+                .toList();
+        trace.add(group.id.name() + " discards " + ids);
+        Consumer<Position> acknowledged = group.discards(ids);
+        discarded +=
+                now(at.settle(group.id, Settle.of(Settle.Verb.ACK, "", ids))).count();
+        acknowledged.accept(journal.end);
+        assertEquals(0, now(at.show(group.id)).pending(), "events stay after a discard");
+    }
+
     // ---- clients
 
     private <T> void call(String what, Function<Groups, Future<T>> call, Consumer<T> answered, Runnable ended) {
@@ -375,6 +434,10 @@ final class GroupSimulation {
                 taken -> {
                     trace.add(take.ticket() + " gets " + describe(taken));
                     deliveries += taken.deliveries().size();
+                    if (paused.contains(group.id)) {
+                        takesInPauses++;
+                        assertEquals(List.of(), taken.deliveries(), "a paused group delivers");
+                    }
                     check.accept(taken);
                     acknowledged.accept(journal.end);
                 },
@@ -419,7 +482,12 @@ final class GroupSimulation {
         call(
                 group.id.name() + " " + claim,
                 at -> at.claim(group.id, claim),
-                claimed -> group.receives(claim.consumer(), claimed.events(), sentTick),
+                claimed -> {
+                    assertTrue(
+                            claimed.events().isEmpty() || claim.kind() == Claim.Kind.OWN || !paused.contains(group.id),
+                            "a claim gets events in a pause");
+                    group.receives(claim.consumer(), claimed.events(), sentTick);
+                },
                 group.shortens());
     }
 
@@ -438,7 +506,7 @@ final class GroupSimulation {
                 calm();
                 kill();
                 audit(group);
-                if (keys > 0 && !waits) {
+                if (keys > 0 && !waits && !paused.contains(group.id)) {
                     awaitFreeKey(group);
                 }
             }
@@ -494,6 +562,10 @@ final class GroupSimulation {
             return;
         }
         GroupInfo info = now(at.show(group.id));
+        assertEquals(paused.contains(group.id), info.trouble().contains("is paused"), info::trouble);
+        if (paused.contains(group.id)) {
+            return;
+        }
         var pending = KeyRule.states(now(
                 at.pending(group.id, new PendingQuery(false, Position.ZERO, Position.MAX, null, 0, 100_000, true))));
         if (keys > 0) {
@@ -542,6 +614,7 @@ final class GroupSimulation {
         check();
         assertEquals(List.of(), calls.stream().map(Call::what).toList(), "calls without an answer");
         kill();
+        groups.stream().filter(group -> paused.contains(group.id)).forEach(group -> pause(group, false));
         append();
         groups.forEach(this::audit);
         if (waits) {

@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.tidemark.support.Seed;
 import dev.tidemark.support.build.Slow;
+import java.util.List;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
@@ -86,6 +87,19 @@ class GroupSimulationTest {
         System.out.println(
                 "waiting jobs, seeds " + FIRST + " to " + (FIRST + seeds - 1) + ": " + wakes + " checked wakes");
         assertTrue(seeds == 1 || wakes > seeds);
+    }
+
+    @Test
+    void aPauseHoldsAndNoDiscardedJobComes() {
+        int seeds = Seed.count(120);
+        List<GroupSimulation> runs = LongStream.range(FIRST, FIRST + seeds)
+                .mapToObj(seed -> run(
+                        seed,
+                        new GroupSimulation(seed, GroupMutant.NONE, seed % 2 == 1, seed % 4 > 0).withOperator(seed)))
+                .toList();
+        assertTrue(
+                seeds == 1 || runs.stream().mapToInt(one -> one.takesInPauses).sum() > seeds);
+        assertTrue(seeds == 1 || runs.stream().mapToInt(one -> one.discarded).sum() > seeds);
     }
 
     /** In this seed, a retried dead letter waits for a postponed event, and fills {@code max_pending}. */

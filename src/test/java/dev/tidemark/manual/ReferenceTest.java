@@ -204,8 +204,8 @@ class ReferenceTest {
     @Test
     void groupsHaveTheirDefaultsAndLimits() {
         Page page = Page.of("docs/groups.md");
-        List<String> defaults =
-                new ArrayList<>(List.of("after earliest", KeyPath.SETTING + " ", "max_waiting ", "due_at ", "delay "));
+        List<String> defaults = new ArrayList<>(
+                List.of("after earliest", KeyPath.SETTING + " ", "max_waiting ", "due_at ", "delay ", "paused false"));
         GroupSettings.DEFAULT
                 .written()
                 .forEach((name, value) -> defaults.add(name + " " + (value == null ? "" : value)));

@@ -64,6 +64,7 @@ final class Recorder {
                 new DurableFormatIT(),
                 new WaitingJobsFormatIT(),
                 new ErasuresFormatIT(),
+                new PausedFormatIT(),
                 new TermsFormatIT(),
                 new LongFilesFormatIT())) {
             format.pack(Files.createDirectories(work), folder.resolve(Release.FORMATS));

@@ -7,8 +7,10 @@ import static dev.tidemark.simulation.ShardScene.play;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.tidemark.event.Event;
+import dev.tidemark.event.StoredFormat;
 import dev.tidemark.event.chunk.Slice;
 import dev.tidemark.event.id.Position;
 import dev.tidemark.event.id.Problem;
@@ -33,6 +35,8 @@ import java.util.TreeMap;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Groups keep their state and the order of keys through kills and losses. */
 class GroupScriptsTest {
@@ -334,5 +338,49 @@ class GroupScriptsTest {
             assertEquals(ids, pending(s, false));
             assertEquals(due, take(s, ids.size()));
         });
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {FOLDERS, ShardScene.YOUNG})
+    void aPauseAndADiscardOutliveATakeOver(String settings) throws Exception {
+        play(CLUSTER, settings, s -> {
+            List<Position> ids = begin(s, 3, Map.of());
+            assertEquals(ids.subList(0, 2), take(s, 2));
+            pause(s, true);
+            settle(s, Settle.Verb.ACK, pending(s, false));
+            s.killAndStart();
+            assertEquals(List.of(), take(s, 9));
+            assertEquals(List.of(), pending(s, false));
+            s.site.handOver(() -> {});
+            assertEquals(List.of(), take(s, 9));
+            pause(s, false);
+            assertEquals(ids.subList(2, 3), take(s, 9));
+        });
+    }
+
+    /** Long files give a data directory the same format, and must not shut older servers out of its tier. */
+    @ParameterizedTest
+    @ValueSource(strings = {FOLDERS, ShardScene.YOUNG})
+    void onlyAPauseMarksTheTierOfASingleServer(String settings) throws Exception {
+        play(Plan.Kind.SERVER_WITH_TIER, settings + " tier.max_lag=1s", s -> {
+            begin(s, 1, Map.of());
+            s.run(15_000);
+            assertFalse(isMarkedForPauses(s));
+            pause(s, true);
+            s.run(15_000);
+            assertTrue(isMarkedForPauses(s));
+            s.stop();
+            s.startFromTier();
+            assertEquals(List.of(), take(s, 9));
+        });
+    }
+
+    private static boolean isMarkedForPauses(ShardScene s) {
+        return s.world.bucket.keySet().stream().anyMatch(name -> name.endsWith("format-" + StoredFormat.PAUSED_GROUPS));
+    }
+
+    private static void pause(ShardScene s, boolean pauses) {
+        s.call(backend ->
+                backend.groups().put(GROUP, Start.EARLIEST, Map.of("paused", pauses), Groups.Existing.CHANGE));
     }
 }

@@ -2,6 +2,7 @@ package dev.tidemark.cli.events;
 
 import dev.tidemark.cli.terminal.Arguments;
 import dev.tidemark.cli.terminal.CommandFailure;
+import dev.tidemark.cli.terminal.GroupStart;
 import dev.tidemark.cli.terminal.Terminal;
 import dev.tidemark.client.Consume;
 import dev.tidemark.client.Postponement;
@@ -148,7 +149,8 @@ public final class ConsumeCommand extends StreamCommand {
     }
 
     private Consume options() {
-        Consume options = Consume.defaults().settings(Arguments.settings(settings));
+        Consume options = Consume.defaults()
+                .settings(GroupStart.in(Arguments.settings(settings), Arguments.stream(stream), server, terminal));
         options = consumer == null ? options : options.as(consumer);
         options = untilDone ? options.untilDone() : options;
         options = timeout == null ? options : options.timeout(timeout);

@@ -86,6 +86,12 @@ public final class EraseCommand extends StreamCommand {
         }
     }
 
+    /** The number of a stream's events before a time, in words such as {@code about 12 events}. */
+    public static String countBefore(TidemarkClient client, String name, Instant time) {
+        return count(
+                client, name, ReadRange.all().parameter("to", time.toString()).takingGaps(gap -> {}));
+    }
+
     /** Reads only the range's last millisecond, and lets the server count the rest. */
     private static String count(TidemarkClient client, String name, ReadRange range) {
         long lastMs = 0;

@@ -15,6 +15,8 @@ public final class Units {
     public static final long NONE = Long.MAX_VALUE;
 
     private static final Pattern WRITTEN = Pattern.compile("(\\d{1,15})([A-Za-z]+)");
+    private static final Pattern MONTHS_OR_YEARS =
+            Pattern.compile("[\\d.]{1,15} ?(M|(?i:mos?|mon|mths?|months?|y|yrs?|years?))");
     private static final List<Map.Entry<String, Long>> DURATIONS = List.of(
             Map.entry("d", 86_400_000L),
             Map.entry("h", 3_600_000L),
@@ -36,8 +38,13 @@ public final class Units {
      * @throws IllegalArgumentException saying what is allowed
      */
     public static long parseDurationMs(String text) {
+        String advice = MONTHS_OR_YEARS.matcher(text).matches()
+                ? "m means minutes, so write months and years in days, such as 180d or 365d; "
+                : "";
         return parse(
-                text, DURATIONS, "a duration; allowed is a whole number with ms, s, m, h or d, such as 500ms or 15m");
+                text,
+                DURATIONS,
+                "a duration; " + advice + "allowed is a whole number with ms, s, m, h or d, such as 500ms or 15m");
     }
 
     /**

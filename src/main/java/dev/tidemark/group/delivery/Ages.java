@@ -57,14 +57,19 @@ record Ages(Ledger ledger, Group group) {
 
     /** Clients take 0 for "nothing is left", so events that aren't due count as 1. */
     long behindMs(Position next, long dueMs) {
-        return group.awaited() != null ? 1 : Math.max(dueMs > next.ms() ? 1 : 0, wallMs() - dueMs);
+        return group.awaited() != null
+                ? 1
+                : Math.max(dueMs > next.ms() || group.settings.delayMs() > 0 ? 1 : 0, wallMs() - dueMs);
     }
 
     /** The earliest time at which an event from {@code next} on may be due. With {@code due_at}, that takes a read. Never fails. */
     Future<Long> firstDueMs(Position next) {
         String path = group.settings.dueAt();
+        if (group.settings.delayMs() > 0) {
+            group.sightings.note(group, Position.max(next, ledger.source.newest()), wallMs());
+        }
         if (path == null || !ledger.ports.memory().hasSpare()) {
-            return Future.succeededFuture(next.ms() + group.settings.delayMs());
+            return Future.succeededFuture(group.sightings.sinceMs(next) + group.settings.delayMs());
         }
         Source source = ledger.source;
         return ledger.withPage(

@@ -129,14 +129,20 @@ final class Claims {
         Kept kept = group.pending.get(id);
         return kept == null
                 ? claim.kind() == Claim.Kind.FORCED
+                        && !group.settings.paused()
                         && !group.keeps(id)
                         && group.roomToKeep() > 0
                         && !id.equals(ledger.source.finish())
                 : qualifies(kept);
     }
 
+    /** In a paused group, a consumer can still read the events that it holds, and renew its hold on them. */
+    private boolean isBarredByPause(Kept kept) {
+        return group.settings.paused() && (claim.kind() == Claim.Kind.ANY || !kept.isHeldBy(claim.consumer()));
+    }
+
     private boolean qualifies(Kept kept) {
-        if (!group.mayHand(kept)) {
+        if (!group.mayHand(kept) || isBarredByPause(kept)) {
             return false;
         }
         return claim.kind() == Claim.Kind.OWN

@@ -78,6 +78,7 @@ final class DueSearch implements Search {
             group.keyless += value == null ? 1 : 0;
             group.hasSeenKey |= value != null;
             long dueMs = DueTime.of(value);
+            group.oddTimes.note(ledger, id, dueMs);
             if (dueMs >= 0 && dueMs <= wallMs) {
                 dueMs = Math.max(dueMs, id.hasTime() ? Math.min(id.ms(), wallMs) : wallMs);
                 dueWanted--;

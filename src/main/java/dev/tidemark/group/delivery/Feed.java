@@ -355,6 +355,9 @@ final class Feed {
 
     /** Lets takes see all that comes before the first event that is too young. */
     void admitDue(long wallMs) {
+        if (delayMs > 0) {
+            group.sightings.note(group, Position.max(through, source.newest()), wallMs);
+        }
         while (dueMs() <= wallMs) {
             Item item = early.remove();
             Slice run = item.events;
@@ -386,7 +389,7 @@ final class Feed {
     }
 
     private long dueMs(Position id) {
-        return id.hasTime() ? id.ms() + delayMs : 0;
+        return id.hasTime() ? group.sightings.sinceMs(id) + delayMs : 0;
     }
 
     // ---- taking

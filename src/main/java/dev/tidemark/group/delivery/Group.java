@@ -82,6 +82,9 @@ final class Group {
     /** True if an event with one was passed since the load. */
     boolean hasSeenKey;
 
+    final OddTimes oddTimes = new OddTimes();
+    final Sightings sightings = new Sightings();
+
     /** True if an event above the position was postponed or woken since the {@link Feed} was made. */
     boolean outdatesFeed;
 

@@ -39,9 +39,13 @@ import java.util.function.Function;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /** The loaded groups of one stream: creates, changes and deletes them, and passes other calls on to their parts. One event loop. */
 final class StreamGroups {
+
+    private static final Logger LOG = LoggerFactory.getLogger(StreamGroups.class);
 
     /** Longest wait for the archive, and in a cluster for the tier. */
     private static final long ARCHIVE_MS = 10_000;
@@ -110,7 +114,9 @@ final class StreamGroups {
                 && ledger.groups().stream()
                         .allMatch(group ->
                                 // A view at rest couldn't tell when a delayed event falls behind.
-                                group.keptCount() == 0 && group.settings.delayMs() == 0);
+                                group.keptCount() == 0
+                                        && group.settings.delayMs() == 0
+                                        && !group.oddTimes.isWarning(ledger.ports.nowMs()));
     }
 
     void close(Problem why) {
@@ -235,8 +241,11 @@ final class StreamGroups {
                     .compose(done -> with(ledger.id(parts.group), now -> change(now, changes, existing, format)));
         }
         parts.verbs.change(new Change.Define(settings));
-        if (settings.delayMs() != before.delayMs()) {
+        if (settings.delayMs() != before.delayMs() || settings.paused() != before.paused()) {
             parts.takes.moved();
+        }
+        if (settings.paused() != before.paused()) {
+            LOG.info("{} {}", ledger.id(parts.group), settings.paused() ? "is paused" : "goes on after its pause");
         }
         return archived(Future.succeededFuture());
     }

@@ -209,7 +209,7 @@ final class Takes {
         return skippable == null ? group.position : skippable;
     }
 
-    /** Drops what was read ahead, because the position or the delay was set. */
+    /** Drops what was read ahead, because the position, the delay or a pause was set. */
     void moved() {
         dropPages();
         ask++;
@@ -298,6 +298,9 @@ final class Takes {
     }
 
     private Turn serve(Waiting next) {
+        if (group.settings.paused()) {
+            return nothing(next, null);
+        }
         Take take = next.take;
         Gap loss = group.stoppingLoss();
         if (loss != null) {

@@ -84,7 +84,9 @@ final class Views {
     private void updateHealth(@Nullable Position next) {
         if (ledger.has(group)) {
             warn(Blockage.join(
-                    next == null || group.roomToKeep() == 0 ? "" : Blockage.of(ledger, group, true, Map.of()),
+                    next == null || group.roomToKeep() == 0 || group.settings.paused()
+                            ? ""
+                            : Blockage.of(ledger, group, true, Map.of()),
                     EarlyRemoval.of(ledger, group, next)));
         }
     }
@@ -195,6 +197,9 @@ final class Views {
     private String trouble(Ahead ahead, Map<Position, String> keys) {
         Pages.First next = ahead.next;
         Position id = nextId(ahead);
+        if (group.settings.paused()) {
+            return Blockage.join("the group is paused; set paused=false to go on", EarlyRemoval.of(ledger, group, id));
+        }
         if (next == null) {
             return "the stream can't be read now";
         }
@@ -208,6 +213,7 @@ final class Views {
                         Blockage.of(ledger, group, id != null, keys),
                         Blockage.postponedTurn(ledger, group, id != null),
                         Blockage.wrongTime(ledger, group),
+                        group.oddTimes.warning(ledger, group),
                         EarlyRemoval.of(ledger, group, id));
     }
 

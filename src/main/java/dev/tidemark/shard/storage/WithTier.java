@@ -34,6 +34,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
+import java.util.concurrent.atomic.AtomicInteger;
 import org.jspecify.annotations.Nullable;
 
 /** The storage of a single server that copies its archives to a tier. The disk still counts, so the tier may be unreachable. */
@@ -44,6 +45,9 @@ public class WithTier extends OnDisk {
     final TierSync tier;
     final TierStop stop;
     private final TierRules rules;
+
+    /** Only a journal's record can need a format above {@code StoredFormat.STREAMS}. */
+    private final AtomicInteger recordsFormat = new AtomicInteger(1);
 
     /** Null until the streams are attached. */
     private volatile @Nullable StreamVisits visits;
@@ -93,6 +97,11 @@ public class WithTier extends OnDisk {
                 new StreamVisits(streams.view(), ground.machine().visitsMax());
         visits = ofUploads;
         streams.watchStorage(ofUploads::changed);
+        streams.watchStorage(stream -> {
+            if (stream.name().isJournal()) {
+                recordsFormat.accumulateAndGet(stream.record().storedFormat(), Math::max);
+            }
+        });
         if (young.isPossible()
                 && Objects.requireNonNull(ground.options().tier()).required()) {
             streams.watchStorage(this::awaitCopy);
@@ -232,6 +241,11 @@ public class WithTier extends OnDisk {
         @Override
         public Collection<? extends LiveStream> streams() {
             return WithTier.this.streams().view();
+        }
+
+        @Override
+        public int recordsFormat() {
+            return recordsFormat.get();
         }
 
         @Override

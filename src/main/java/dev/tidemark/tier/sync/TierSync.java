@@ -98,6 +98,9 @@ public final class TierSync {
         /** True if older files have left a folder, so that readers must know where its copy begins. Blocks. */
         boolean isPruned(StreamId folder);
 
+        /** The newest format in the record of a stream that was awake since the start. */
+        int recordsFormat();
+
         /** See {@link TierUpload.Sources#pruned}. */
         void pruned(StreamId stream, long bytes);
 
@@ -297,7 +300,7 @@ public final class TierSync {
 
         @Override
         public int format() {
-            return Math.min(data.format(), StoredFormat.STREAMS);
+            return Math.max(Math.min(data.format(), StoredFormat.STREAMS), shard.recordsFormat());
         }
 
         @Override

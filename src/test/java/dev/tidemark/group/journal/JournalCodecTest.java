@@ -56,7 +56,8 @@ class JournalCodecTest {
                 order == 1 ? "@['a b'][0]" : null,
                 order == 1 ? random.nextInt(3) * 50_000 : 0,
                 random.nextInt(3) * 90_001L,
-                null);
+                null,
+                order == 2);
     }
 
     private static Change hold(Random random) {

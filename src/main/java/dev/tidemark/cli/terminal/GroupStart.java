@@ -1,0 +1,80 @@
+package dev.tidemark.cli.terminal;
+
+import dev.tidemark.client.TidemarkClient;
+import dev.tidemark.client.TidemarkException;
+import dev.tidemark.client.wire.JsonFields;
+import dev.tidemark.event.id.Generation;
+import dev.tidemark.event.id.Problem;
+import dev.tidemark.event.time.TimeText;
+import java.io.IOException;
+import java.io.InputStream;
+import java.time.Instant;
+import java.util.LinkedHashMap;
+import java.util.Map;
+import java.util.regex.Pattern;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The place of a group, as people write it. The forms that the server knows keep their meaning, so a date alone is UTC. The other forms of a
+ * {@link TimeArgument} become a time with a zone.
+ */
+public final class GroupStart {
+    private static final Pattern DATE = Pattern.compile("\\d{4}-\\d\\d-\\d\\d");
+
+    private GroupStart() {}
+
+    /** The settings of a group, with {@code after} as the server takes it. */
+    public static Map<String, @Nullable Object> in(
+            Map<String, @Nullable Object> settings, String stream, ServerOptions server, Terminal terminal) {
+        Object after = settings.get("after");
+        if (after == null) {
+            return settings;
+        }
+        Map<String, @Nullable Object> all = new LinkedHashMap<>(settings);
+        all.put("after", of(after.toString(), stream, server, terminal));
+        return all;
+    }
+
+    /** The text for the server, which also refuses all that is no time here. Prints the moment that a time stands for. */
+    public static String of(String typed, String stream, ServerOptions server, Terminal terminal) {
+        Long known = ofServer(typed);
+        Long ms = known != null ? known : ofCommands(typed);
+        if (ms == null || (typed.matches("\\d+") && server.ask(client -> isAdopted(client, stream)))) {
+            return typed;
+        }
+        terminal.note("'" + typed + "' is " + TimeArgument.print(ms)
+                + (DATE.matcher(typed).matches() ? ", because a date alone is UTC for groups" : ""));
+        return known != null ? typed : Instant.ofEpochMilli(ms).toString();
+    }
+
+    private static @Nullable Long ofServer(String typed) {
+        try {
+            return DATE.matcher(typed).lookingAt() ? TimeText.parseBound(typed) : null;
+        } catch (Problem noTime) {
+            return null;
+        }
+    }
+
+    /** A number that is probably a count or a date without separators stays refused. */
+    private static @Nullable Long ofCommands(String typed) {
+        try {
+            boolean isOdd = typed.matches("\\d{1,9}|\\d+-\\d+|-\\d+") || TimeText.doubt(typed) != null;
+            return isOdd ? null : TimeArgument.parseStartMs("after", typed);
+        } catch (CommandFailure | Problem noTime) {
+            return null;
+        }
+    }
+
+    /** In an adopted stream, a number is an id. True too if that can't be found out, so that the server decides. */
+    private static boolean isAdopted(TidemarkClient client, String stream) {
+        try (InputStream response = client.call("GET", Map.of(), "streams", stream)) {
+            Generation generation = Generation.parseOrNull(
+                    JsonFields.of(response.readAllBytes()).text("generation", ""));
+            return generation == null || generation.isAdopted();
+        } catch (TidemarkException unknown) {
+            return unknown.status() != 404;
+        } catch (IOException unknown) {
+            return true;
+        }
+    }
+}

@@ -1,0 +1,56 @@
+package dev.tidemark.group.delivery;
+
+import dev.tidemark.event.id.Position;
+import dev.tidemark.group.Notices;
+
+/** Warns of due times that are valid, but probably a duration or a date without separators. Not stored. One event loop. */
+final class OddTimes {
+    private static final long YEAR_MS = 365 * 86_400_000L;
+    private static final int YEARS_BEFORE = 2;
+    private static final int YEARS_AFTER = 20;
+
+    /** The last job that was due years before its event. It has run at once, so only this remembers it. */
+    private Position early = Position.ZERO;
+
+    private long earlyYears;
+    private long untilMs = Long.MIN_VALUE;
+
+    /** Notes the due time of an event that a group passes. */
+    void note(Ledger ledger, Position id, long dueMs) {
+        long years = (eventMs(ledger, id) - dueMs) / YEAR_MS;
+        if (dueMs > 0 && years >= YEARS_BEFORE) {
+            early = id;
+            earlyYears = years;
+            untilMs = ledger.ports.nowMs() + Notices.LOSS_MS;
+        }
+    }
+
+    private static long eventMs(Ledger ledger, Position id) {
+        return id.hasTime() ? id.ms() : ledger.ports.clock().wallMs();
+    }
+
+    /** @param nowMs monotonic */
+    boolean isWarning(long nowMs) {
+        return nowMs < untilMs;
+    }
+
+    /** Empty if no time is odd. The text quotes no payload, because that may be erased. */
+    String warning(Ledger ledger, Group group) {
+        Kept last = group.settings.dueAt() == null || group.scheduled.isEmpty() ? null : group.scheduled.last();
+        long lateYears = last == null ? 0 : (last.dueMs - eventMs(ledger, last.id)) / YEAR_MS;
+        String odd = Blockage.join(
+                isWarning(ledger.ports.nowMs())
+                        ? "a job was due years before its event, and so at once; " + text(ledger, early) + " by "
+                                + earlyYears + " years"
+                        : "",
+                last != null && lateYears >= YEARS_AFTER
+                        ? "a job is due decades after its event; " + text(ledger, last.id) + " waits " + lateYears
+                                + " years"
+                        : "");
+        return odd.isEmpty() ? "" : odd + "; a number at due_at is a Unix time, not a duration or a date";
+    }
+
+    private static String text(Ledger ledger, Position id) {
+        return ledger.source.id().generation().idText(id);
+    }
+}
