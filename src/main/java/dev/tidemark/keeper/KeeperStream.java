@@ -40,6 +40,9 @@ public final class KeeperStream implements LiveStream {
         /** W as the keeper has last heard of it. */
         public volatile Position folded = Position.ZERO;
 
+        /** The position above which the last opening has begun its entries. */
+        public volatile Position openedAbove = Position.ZERO;
+
         /** True while the stream's record lacks the loss that the last opening has found. */
         public volatile boolean isStoringLoss;
 
@@ -192,6 +195,11 @@ public final class KeeperStream implements LiveStream {
     @Override
     public Position sweepsBelow() {
         return erasing.sweepsBelow();
+    }
+
+    @Override
+    public Position newIdsAbove() {
+        return siblings == null && settings().arrivesInOrder() ? published(0).openedAbove : Position.ZERO;
     }
 
     @Override

@@ -89,6 +89,11 @@ public interface LiveStream {
         return Position.ZERO;
     }
 
+    /** A position above which all new ids lie, since the stream was opened. It may be ahead of the tail. */
+    default Position newIdsAbove() {
+        return Position.ZERO;
+    }
+
     /** The highest position that this member was asked to reach: the newest event of its spread stream, as far as it knows. */
     default Position reached() {
         return Position.ZERO;

@@ -86,6 +86,7 @@ public final class StripeMemory {
     void open(StripeOpening opened) {
         watermark = opened.archived.watermark();
         context.published.folded = watermark;
+        context.published.openedAbove = opened.lastPossible;
         losses = opened.losses;
         recorded();
         lastOrdinal = opened.lastOrdinal;

@@ -137,13 +137,15 @@ public final class RangeRead implements Reads.Scan {
 
     /**
      * Fails if no reader can have reached a position yet. A reader can have reached everything up to the tail, or up to the frontier, where
-     * nothing will ever be added. Readers of an adopted stream may be ahead after a kill of the server, until the stream has taken in again
+     * nothing will ever be added. The same goes for the ids that a start has passed over, where the cursors of a lost server lie. Readers of an adopted stream may be ahead after a kill of the server, until the stream has taken in again
      * what was only in memory. They wait.
      *
      * <p>The live log has the last word. If this node was cut off, another one may have appended since, and the reader should come again.
      */
     public static Future<Void> checkReached(StreamSource source, StreamSnapshot snapshot, Position position) {
-        Position known = Position.max(snapshot.tail(), source.stream().reached());
+        Position known = Position.max(
+                snapshot.tail(),
+                Position.max(source.stream().reached(), source.stream().newIdsAbove()));
         if (source.generation().isAdopted() || !position.isAfter(Position.max(known, snapshot.frontier()))) {
             return Future.succeededFuture();
         }
