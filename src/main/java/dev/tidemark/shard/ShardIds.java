@@ -1,9 +1,11 @@
 package dev.tidemark.shard;
 
+import dev.tidemark.archive.data.AcceptedLoss;
 import dev.tidemark.archive.data.AcknowledgedFile;
 import dev.tidemark.archive.data.ReservationFile;
 import dev.tidemark.archive.data.ReservationFile.Progress;
 import dev.tidemark.catalog.StreamRecord;
+import dev.tidemark.event.id.EventId;
 import dev.tidemark.event.id.Generation;
 import dev.tidemark.event.id.Position;
 import dev.tidemark.event.id.StreamId;
@@ -97,6 +99,8 @@ public final class ShardIds {
     private final RecoveredState before;
     private final boolean lacksAcknowledgements;
 
+    private volatile boolean hasReserved;
+
     public final IdReservation ids;
 
     /** The shard's clock. Its time of the last run goes with the reservation. */
@@ -117,7 +121,7 @@ public final class ShardIds {
         retentionClock = new RetentionClock(
                 clock, lastRunMs(reserved.last()), options.streams().pauseMsMax());
         file.noteRunsAt(retentionClock::believedMs);
-        before = RecoveredState.of(new Evidence(
+        Evidence evidence = new Evidence(
                 reserved,
                 Evidence.Acknowledged.in(acknowledged),
                 archived,
@@ -126,9 +130,13 @@ public final class ShardIds {
                 hasTier && (found.young().exist() || !found.listing().streams().isEmpty()),
                 found.claims(),
                 store.marks().map(ProgressMarks::copies).orElse(Evidence.Copies.NONE),
-                clock.wallMs()));
-        if (!before.doubt().isEmpty()) {
-            LOG.warn("{}: what was acknowledged last may be lost", before.doubt());
+                clock.wallMs());
+        boolean isLossAccepted = AcceptedLoss.in(found.data()) != null;
+        before = isLossAccepted ? RecoveredState.withAcceptedLoss(evidence) : RecoveredState.of(evidence);
+        if (isLossAccepted) {
+            LOG.warn("this directory was restored with --accept-loss: readers get no gap where the backup ends");
+        } else if (!before.doubt().isEmpty()) {
+            LOG.warn("{}: what was acknowledged last may be lost{}", before.doubt(), endOfGaps());
         }
         if (before.doubtsAcknowledgements()) {
             store.marks().ifPresent(marks -> found.listing().streams().forEach(this::addNotes));
@@ -170,6 +178,12 @@ public final class ShardIds {
         if (believedMs != 0 && Math.abs(believedMs - file.lastRunMs()) > RetentionClock.STORED_EVERY_MS) {
             ids.rewrite();
         }
+    }
+
+    /** Names the id by which a reader can tell the gaps of this start from all others. */
+    private String endOfGaps() {
+        Position end = EventId.lastBefore(before.lostBelowMs());
+        return EventId.fits(end) ? ". These gaps end at " + EventId.of(end) : "";
     }
 
     /** A stop of the machine may have taken whole notes, and only a note can be in doubt. */
@@ -260,6 +274,10 @@ public final class ShardIds {
         return holder().compose(holder -> vertx.executeBlocking(Executors.callable(() -> {
                     file.write(before.running(highMs, startMs, holder), this::advance);
                     acknowledged.reached(archived);
+                    if (!hasReserved) {
+                        AcceptedLoss.remove(found.data());
+                        hasReserved = true;
+                    }
                 })))
                 .compose(written -> store.keepReservation(acknowledged))
                 .onSuccess(kept -> store.marks().ifPresent(marks -> marks.reserved(highMs)));

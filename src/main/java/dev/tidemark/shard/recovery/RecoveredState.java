@@ -66,6 +66,16 @@ public record RecoveredState(
                 doubt);
     }
 
+    /**
+     * The state of a restored directory whose operator has accepted the loss since the backup. As after a kill, ids and frontiers begin above
+     * all that the old server may have given, so none of its cursors lies after a new event.
+     */
+    public static RecoveredState withAcceptedLoss(Evidence evidence) {
+        long startMs = Math.max(
+                of(evidence).startMs, IdReservation.above(evidence.archived().ms(), evidence.nowMs()));
+        return new RecoveredState(startMs, false, IdReservation.Stop.NONE, 0, 0, false, "");
+    }
+
     // ---- the rules
 
     /** True if an owner has run that the reservation and the acknowledgements know nothing of. */

@@ -3,6 +3,7 @@ package dev.tidemark.shard.state;
 import dev.tidemark.archive.Archive;
 import dev.tidemark.archive.LongFiles;
 import dev.tidemark.archive.StreamRecords;
+import dev.tidemark.archive.data.AcceptedLoss;
 import dev.tidemark.archive.data.AcknowledgedFile;
 import dev.tidemark.archive.data.DataDirectory;
 import dev.tidemark.archive.data.Disk;
@@ -14,12 +15,14 @@ import dev.tidemark.catalog.FormatGate;
 import dev.tidemark.catalog.RecordText;
 import dev.tidemark.catalog.StreamRecord;
 import dev.tidemark.catalog.YoungStreams;
+import dev.tidemark.event.id.EventId;
 import dev.tidemark.event.id.Generation;
 import dev.tidemark.event.id.Position;
 import dev.tidemark.event.id.StreamId;
 import dev.tidemark.keeper.IdReservation;
 import dev.tidemark.keeper.KeeperStream;
 import dev.tidemark.livelog.LiveLog;
+import dev.tidemark.runtime.Clock;
 import dev.tidemark.runtime.StartSteps;
 import dev.tidemark.shard.FormatMarks;
 import dev.tidemark.shard.Machine;
@@ -39,6 +42,7 @@ import java.io.IOException;
 import java.util.Collection;
 import java.util.HashMap;
 import java.util.HashSet;
+import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
@@ -89,7 +93,8 @@ public final class LocalState implements ShardState {
                                         DiskStart.writer(vertx),
                                         queue -> store.map(tier -> new UploadedQueue(tier, queue, machine.clock())));
                                 young.queue().upkeep().completeIndex();
-                                return new Listed(young, new Reunion(young.queue()).of(all));
+                                StreamRecords.Listing folders = new Reunion(young.queue()).of(all);
+                                return new Listed(young, folders, accepted(data, folders, archive, machine.clock()));
                             })
                             .compose(onDisk -> !filled.isCompared
                                     ? Future.succeededFuture(onDisk)
@@ -108,7 +113,7 @@ public final class LocalState implements ShardState {
                             .compose(both -> live.result().liveLog().registered())
                             .compose(registry -> createKeys(
                                     live.result().liveLog(),
-                                    filled,
+                                    filled.marked.isEmpty() ? listed.result().accepted() : filled.marked,
                                     listed.result().young().queue(),
                                     registry))
                             .compose(steps::unlessStopping)
@@ -153,14 +158,33 @@ public final class LocalState implements ShardState {
      */
     private record Filled(boolean isCompared, Map<StreamRecord, Position> marked) {}
 
-    private record Listed(SharedFiles.Opened young, StreamRecords.Listing folders) {}
+    private record Listed(
+            SharedFiles.Opened young, StreamRecords.Listing folders, Map<StreamRecord, Position> accepted) {}
+
+    /**
+     * The positions for the keys of restored streams, if the operator has accepted the loss; else empty. An opening takes a missing key for a
+     * loss. These positions lie above the old server's ids, and keep new ids there through any later start. Blocks.
+     */
+    private static Map<StreamRecord, Position> accepted(
+            DataDirectory data, StreamRecords.Listing folders, Archive archive, Clock clock) {
+        AcceptedLoss loss = AcceptedLoss.in(data);
+        Map<StreamRecord, Position> positions = new LinkedHashMap<>();
+        if (loss != null) {
+            Position fence =
+                    EventId.lastBefore(IdReservation.above(archive.newest().ms(), clock.wallMs()));
+            folders.streams().stream()
+                    .filter(record -> !loss.except().contains(record.id().generation()))
+                    .forEach(record -> positions.put(record, fence));
+        }
+        return positions;
+    }
 
     /** Gives the registry as it was. A full Redis must not refuse the start, so a failure leaves the keys to the openings. */
     private static Future<Map<String, String>> createKeys(
-            LiveLog liveLog, Filled filled, SharedQueue queue, Map<String, String> registry) {
+            LiveLog liveLog, Map<StreamRecord, Position> positions, SharedQueue queue, Map<String, String> registry) {
         return MarkedKeys.create(
                         liveLog,
-                        filled.marked,
+                        positions,
                         stream -> queue.catalog().has(stream)
                                 || registry.containsKey(stream.name().value()))
                 .transform(created -> Future.succeededFuture(registry));

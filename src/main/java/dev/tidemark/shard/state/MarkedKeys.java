@@ -10,7 +10,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.function.Predicate;
 
-/** Gives Redis the streams of a stop mark. Only the first owner after the stop has the mark, and the next would take a missing key for a loss. */
+/** Gives Redis the streams of a stop mark, or of an accepted loss. Only the first owner has that proof, and the next would take a missing key for a loss. */
 final class MarkedKeys {
     /** Number of streams whose keys are made side by side. */
     private static final int AT_ONCE = 32;
