@@ -87,6 +87,11 @@ final class BackupCommand implements Callable<Integer>, BackupJob.Listener {
         terminal.note(text);
     }
 
+    @Override
+    public void warn(String text) {
+        terminal.note(text);
+    }
+
     private static String megabytes(long bytes) {
         return String.format(Locale.ROOT, "%.1f MB", bytes / 1e6);
     }

@@ -161,8 +161,15 @@ final class ClusterCommand {
                     @Nullable
                     Path config,
             @Option(names = "--accept-loss", description = "Restore a damaged backup too; readers get gaps.")
-                    boolean acceptsLoss) {
-        offline(config, cluster -> OfflineInit.restore(cluster, backup, acceptsLoss, terminal::note));
+                    boolean acceptsLoss,
+            @Option(
+                            names = "--with-deleted",
+                            paramLabel = "NAME",
+                            description = "Also restore this deleted stream, with its groups. May be repeated.")
+                    @Nullable
+                    List<String> withDeleted) {
+        List<String> deleted = withDeleted == null ? List.of() : withDeleted;
+        offline(config, cluster -> OfflineInit.restore(cluster, backup, deleted, acceptsLoss, terminal::note));
     }
 
     /** Work on the tier of a cluster that doesn't run yet. Gives its result in words. */

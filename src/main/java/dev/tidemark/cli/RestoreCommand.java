@@ -13,8 +13,10 @@ import dev.tidemark.tier.FormatMark;
 import dev.tidemark.tier.ObjectStore;
 import dev.tidemark.tier.Restore;
 import dev.tidemark.tier.StoreUrl;
+import dev.tidemark.tier.WithDeleted;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
@@ -29,7 +31,7 @@ import picocli.CommandLine.Parameters;
         name = "restore",
         description = {
             "Make the data directory of a new server from a backup.",
-            "Then start the server there. Readers get a gap for the time since the backup."
+            "Then start the server there. Readers get a gap for the time since the backup, unless you accept the loss."
         })
 final class RestoreCommand implements Callable<Integer> {
     private final Terminal terminal;
@@ -44,6 +46,17 @@ final class RestoreCommand implements Callable<Integer> {
             description = "The new data directory, which must be empty.",
             converter = PathOption.class)
     private Path data = Path.of("");
+
+    @Option(
+            names = "--with-deleted",
+            paramLabel = "NAME",
+            description = "Also restore this deleted stream, with its groups. May be repeated.")
+    private List<String> withDeleted = new ArrayList<>();
+
+    @Option(
+            names = "--accept-loss",
+            description = "Mark no gap where the backup ends: nothing was appended since, or the loss is settled.")
+    private boolean acceptsLoss;
 
     private int streams;
     private boolean hasQueue;
@@ -64,8 +77,9 @@ final class RestoreCommand implements Callable<Integer> {
     public Integer call() {
         long expired;
         try {
-            ObjectStore store = StoreUrl.store(backup);
-            List<String> leftOut = OfflineRestore.run(store, data, this::report, terminal::note);
+            ObjectStore store =
+                    WithDeleted.of(StoreUrl.store(backup), withDeleted, System.currentTimeMillis(), terminal::note);
+            List<String> leftOut = OfflineRestore.run(store, data, acceptsLoss, this::report, terminal::note);
             leftOut.forEach(terminal::note);
             members = leftOut.size();
             BackupRun.warning(store).ifPresent(terminal::note);
@@ -96,8 +110,10 @@ final class RestoreCommand implements Callable<Integer> {
                 + (members == 0 ? "" : ", " + members + " left out")
                 + (expired == 0 ? "" : "; " + expired + " will expire at the first start") + "\n");
         terminal.flush();
-        terminal.note(
-                "readers get a gap where the backup ends; Redis clients that only repeat a failed read need resp.on_gap: once");
+        if (!acceptsLoss) {
+            terminal.note(
+                    "readers get a gap where the backup ends; Redis clients that only repeat a failed read need resp.on_gap: once");
+        }
         return damaged + members == 0 ? CommandLine.ExitCode.OK : CommandFailure.REFUSED;
     }
 

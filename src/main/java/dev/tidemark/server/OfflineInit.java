@@ -3,14 +3,17 @@ package dev.tidemark.server;
 import dev.tidemark.archive.data.Disk;
 import dev.tidemark.cluster.init.ClusterInit;
 import dev.tidemark.cluster.init.ClusterRestore;
+import dev.tidemark.runtime.Clock;
 import dev.tidemark.server.config.Configuration;
 import dev.tidemark.server.config.ConfigurationException;
 import dev.tidemark.server.config.ConfigurationKey;
 import dev.tidemark.tier.ObjectStore;
 import dev.tidemark.tier.StoreUrl;
+import dev.tidemark.tier.WithDeleted;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.List;
 import java.util.function.Consumer;
 
 /** Makes the tier of a cluster, before its first start, from that of a single server, or from a backup. */
@@ -39,15 +42,28 @@ public final class OfflineInit {
     /** The same from a backup. */
     public static String restore(Configuration cluster, String backup, boolean acceptsLoss, Consumer<String> progress)
             throws IOException {
-        return copy(
-                cluster,
-                source("DIR", backup),
-                acceptsLoss,
-                true,
-                (source, target, options, scratch) ->
-                        done(new ClusterRestore(source, target, options, scratch, progress).run(), options)
-                                + "Next: start the nodes of '" + options.cluster()
-                                + "' with an empty Redis. Readers get a gap where the backup ends.\n");
+        return restore(cluster, backup, List.of(), acceptsLoss, progress);
+    }
+
+    /** The same with some deleted streams; see {@link WithDeleted#of}. */
+    public static String restore(
+            Configuration cluster, String backup, List<String> deleted, boolean acceptsLoss, Consumer<String> progress)
+            throws IOException {
+        return copy(cluster, source("DIR", backup), acceptsLoss, true, (source, target, options, scratch) -> {
+            ObjectStore chosen = withDeleted(source, deleted, progress);
+            return done(new ClusterRestore(chosen, target, options, scratch, progress).run(), options)
+                    + "Next: start the nodes of '" + options.cluster()
+                    + "' with an empty Redis. Readers get a gap where the backup ends.\n";
+        });
+    }
+
+    private static ObjectStore withDeleted(ObjectStore backup, List<String> deleted, Consumer<String> notes)
+            throws ClusterInit.Refused {
+        try {
+            return WithDeleted.of(backup, deleted, Clock.system().wallMs(), notes);
+        } catch (IOException e) {
+            throw new ClusterInit.Refused("the backup can't be restored: " + e.getMessage());
+        }
     }
 
     private interface Copy {

@@ -6,6 +6,7 @@ import dev.tidemark.archive.ArchiveException;
 import dev.tidemark.archive.ArchiveReader;
 import dev.tidemark.archive.LongFiles;
 import dev.tidemark.archive.StreamRecords;
+import dev.tidemark.archive.data.AcceptedLoss;
 import dev.tidemark.archive.data.DataDirectory;
 import dev.tidemark.archive.data.Disk;
 import dev.tidemark.archive.shared.SharedFiles;
@@ -20,7 +21,9 @@ import dev.tidemark.event.settings.Setting;
 import dev.tidemark.event.settings.Units;
 import dev.tidemark.runtime.Clock;
 import dev.tidemark.server.config.ConfigurationException;
+import dev.tidemark.tier.DeletedNames;
 import dev.tidemark.tier.FormatMark;
+import dev.tidemark.tier.NameList;
 import dev.tidemark.tier.ObjectStore;
 import dev.tidemark.tier.Restore;
 import java.io.IOException;
@@ -36,7 +39,8 @@ import java.util.stream.Stream;
 
 /**
  * Makes the data directory of a new server from a backup. The archives get their place in one step at the end, so a server never finds half
- * of them. The start of the server sees that the archive is newer than the rest, and announces what may have been lost since the backup.
+ * of them. The start of the server sees that the archive is newer than the rest, and announces what may have been lost since the backup,
+ * unless the operator has accepted that loss.
  */
 public final class OfflineRestore {
     /** Everything that an interrupted restore leaves in the directory. */
@@ -63,18 +67,52 @@ public final class OfflineRestore {
     public static List<String> run(
             ObjectStore backup, Path directory, Consumer<Restore.Restored> report, Consumer<String> progress)
             throws IOException {
+        return run(backup, directory, false, report, progress);
+    }
+
+    /**
+     * The same with a choice.
+     *
+     * @param acceptsLoss true if the server is to mark no gap where the backup ends
+     * @param notes gets the progress, the deleted streams that are left out, and the result of that choice
+     */
+    @CanIgnoreReturnValue
+    public static List<String> run(
+            ObjectStore backup,
+            Path directory,
+            boolean acceptsLoss,
+            Consumer<Restore.Restored> report,
+            Consumer<String> notes)
+            throws IOException {
         mustBeEmpty(directory);
         try (DataDirectory data = DataDirectory.open(directory)) {
             data.mark(FormatMark.of(backup));
+            DeletedNames.in(backup).ifPresent(notes);
             SharedFiles.markNew(data);
             LongFiles.markNew(data);
-            Restore restore = new Restore(backup, report, Clock.system(), progress);
+            Restore restore = new Restore(backup, report, Clock.system(), notes);
             restore.writeLongFilesIn(data);
             data.fillArchive(restore::run);
+            if (acceptsLoss) {
+                notes.accept(acceptLoss(data, restore.withoutEnd()));
+            }
             return restore.leftOut();
         } catch (DataDirectory.Refused e) {
             throw new ConfigurationException(String.valueOf(e.getMessage()));
         }
+    }
+
+    /** Accepts only the loss since the backup, not damage inside it. Returns the result in words. */
+    private static String acceptLoss(DataDirectory data, Set<StreamId> withoutEnd) throws IOException {
+        if (withoutEnd.stream().anyMatch(stream -> stream.name().isShared())) {
+            return "--accept-loss has no effect, because the end of the shared queue is damaged";
+        }
+        new AcceptedLoss(withoutEnd.stream().map(StreamId::generation).collect(Collectors.toSet())).write(data);
+        NameList damaged = new NameList();
+        withoutEnd.stream().map(StreamId::name).sorted().forEach(name -> damaged.add(name.toString()));
+        return "the loss is accepted: readers get no gap where the backup ends"
+                + (damaged.isEmpty() ? "" : ", except in these damaged streams: " + damaged)
+                + ". Stop the old server before you start the new one";
     }
 
     /**

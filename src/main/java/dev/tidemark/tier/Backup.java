@@ -1,12 +1,14 @@
 package dev.tidemark.tier;
 
 import dev.tidemark.archive.ArchivePage;
+import dev.tidemark.archive.CopiedGaps;
 import dev.tidemark.archive.CopiedPages;
 import dev.tidemark.archive.data.Disk;
 import dev.tidemark.catalog.RecordText;
 import dev.tidemark.catalog.StreamRecord;
 import dev.tidemark.event.StoredFormat;
 import dev.tidemark.event.id.Gap;
+import dev.tidemark.event.id.Generation;
 import dev.tidemark.event.id.Position;
 import dev.tidemark.event.id.StreamId;
 import dev.tidemark.event.id.StreamName;
@@ -29,6 +31,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.TreeSet;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Consumer;
 import java.util.stream.Collectors;
@@ -53,6 +56,12 @@ public final class Backup {
     /** The journals that the backup has of the server's streams, by their own names. */
     private final Map<StreamName, List<StreamRecord>> journals = new HashMap<>();
 
+    /** The streams and journals that this run has marked as deleted. */
+    private final List<StreamRecord> buried = new ArrayList<>();
+
+    /** The streams in whose new parts this run has found a gap. Includes those of the members. */
+    private final Set<StreamName> withGaps;
+
     /** True if the backup is known to have the mark for blocks. */
     private boolean isMarked;
 
@@ -67,7 +76,8 @@ public final class Backup {
         private Position erased = Position.ZERO;
     }
 
-    private Backup(ObjectStore store, Consumer<String> onHole) {
+    private Backup(ObjectStore store, Consumer<String> onHole, Set<StreamName> withGaps) {
+        this.withGaps = withGaps;
         this.onHole = onHole;
         this.store = store;
     }
@@ -79,7 +89,12 @@ public final class Backup {
 
     /** @param onHole gets each of the {@link #holes} before its segment is stored, because no later run can find it */
     static Backup open(ObjectStore store, Consumer<String> onHole) throws IOException {
-        Backup backup = new Backup(store, onHole);
+        return open(store, onHole, new TreeSet<>());
+    }
+
+    private static Backup open(ObjectStore store, Consumer<String> onHole, Set<StreamName> withGaps)
+            throws IOException {
+        Backup backup = new Backup(store, onHole, withGaps);
         for (ObjectStore.Stored object : FormatMark.checked(store.list(StreamObjects.ROOT))) {
             StreamObjects owner = StreamObjects.owning(object.name());
             StreamObjects.Range range = StreamObjects.Range.of(object.name());
@@ -132,6 +147,9 @@ public final class Backup {
                 bury(record);
             }
         }
+        // The past of an adopted stream keeps its generation under another name.
+        Set<Generation> present = there.stream().map(StreamId::generation).collect(Collectors.toSet());
+        buried.removeIf(record -> present.contains(record.id().generation()));
     }
 
     /**
@@ -152,6 +170,7 @@ public final class Backup {
         if (!record.deleted()) {
             StreamObjects objects = StreamObjects.of(record.id());
             add(known(objects), objects, RecordText.file(record.tombstone()));
+            buried.add(record);
         }
     }
 
@@ -174,6 +193,9 @@ public final class Backup {
         known.erased = parsed.erasure().through();
         if (known.record == null || !StreamObjects.text(store, known.record).equals(record)) {
             add(known, StreamObjects.of(stream), record);
+            if (parsed.losses().stream().anyMatch(loss -> loss.through().isAfter(known.through))) {
+                withGaps.add(stream.name());
+            }
         }
     }
 
@@ -181,7 +203,7 @@ public final class Backup {
     public Backup member(int index) throws IOException {
         Backup member = members.get(index);
         if (member == null) {
-            member = open(new MemberStore(store, index), hole -> report("member " + index + " of " + hole));
+            member = open(new MemberStore(store, index), hole -> report("member " + index + " of " + hole), withGaps);
             members.put(index, member);
         }
         return member;
@@ -255,7 +277,8 @@ public final class Backup {
             long bytes = Files.copy(segment, file, StandardCopyOption.REPLACE_EXISTING);
             if (bytes > 0) {
                 Known known = known(StreamObjects.of(stream));
-                Segment checked = checked(file, bytes);
+                CopiedGaps gaps = new CopiedGaps();
+                Segment checked = checked(file, bytes, gaps);
                 Position through = checked.through();
                 if (!through.isAfter(known.through)) {
                     throw new IOException("the segment ends at " + through + ", and the backup at " + known.through);
@@ -263,6 +286,9 @@ public final class Backup {
                 checkContinues(stream, checked, file);
                 beforeStoring.run();
                 noteHole(stream, known, checked);
+                if (gaps.through().isAfter(Position.max(known.through, known.erased))) {
+                    withGaps.add(stream.name());
+                }
                 store.put(
                         StreamObjects.of(stream)
                                 .segment(new StreamObjects.Range(known.through, through, StreamObjects.EPOCH)),
@@ -279,6 +305,14 @@ public final class Backup {
     public void checkEnd(StreamId stream, Position watermark) throws IOException {
         if (watermark.isBefore(through(stream))) {
             throw branched(stream);
+        }
+    }
+
+    /** Notes that the server gives nothing more, although its archive has come up to a watermark. */
+    void endsAt(StreamId stream, Position watermark) {
+        Known known = known(StreamObjects.of(stream));
+        if (watermark.isAfter(Position.max(known.through, known.erased))) {
+            withGaps.add(stream.name());
         }
     }
 
@@ -308,11 +342,14 @@ public final class Backup {
     }
 
     /** Reads a segment from its first byte to its last, and marks the backup with the format that the segment needs. */
-    private Segment checked(Path file, long bytes) throws IOException {
+    private Segment checked(Path file, long bytes, CopiedGaps gaps) throws IOException {
         String name = String.valueOf(file.getFileName());
         Segment segment = Segment.open(new DirectoryStore(Disk.directoryOf(file)), new ObjectStore.Stored(name, bytes));
         AtomicBoolean hasBlocks = new AtomicBoolean();
-        segment.each(0, excerpts -> hasBlocks.compareAndSet(false, !isMarked && CopiedPages.hasBlocks(excerpts)));
+        segment.each(0, excerpts -> {
+            hasBlocks.compareAndSet(false, !isMarked && CopiedPages.hasBlocks(excerpts));
+            gaps.take(excerpts);
+        });
         if (hasBlocks.get()) {
             Path scratch = Files.createTempFile("tidemark", ".json");
             try {
@@ -351,5 +388,20 @@ public final class Backup {
     /** The places where an added segment doesn't continue the one before, in words. */
     public List<String> holes() {
         return List.copyOf(holes);
+    }
+
+    /** The things that an operator should know of this run, and that don't fail it, in words. */
+    List<String> warnings() {
+        List<String> warnings = new ArrayList<>();
+        DeletedNames.of(buried)
+                .ifPresent(names -> warnings.add(
+                        "streams that were deleted since the last backup, and that a restore leaves out without --with-deleted: "
+                                + names));
+        NameList names = new NameList();
+        withGaps.forEach(name -> names.add(name.toString()));
+        if (!names.isEmpty()) {
+            warnings.add("streams with damaged or lost events, for which the backup has a gap: " + names);
+        }
+        return warnings;
     }
 }

@@ -26,6 +26,9 @@ public final class BackupJob {
 
         /** A stream that is gone, isn't complete or has a hole, in words. */
         void note(String text);
+
+        /** The streams that were deleted or have gaps, in words. Neither fails the run. */
+        default void warn(String text) {}
     }
 
     private final BackupSource source;
@@ -58,7 +61,17 @@ public final class BackupJob {
         Set<StreamId> lacking =
                 new LinkedHashSet<>(streams.stream().map(Listed::id).toList());
         Backup backup = Backup.open(store, listener::note);
-        backup.streams(lacking);
+        try {
+            backup.streams(lacking);
+            backUp(streams, lacking, backup);
+        } finally {
+            // No later run would find these again.
+            backup.warnings().forEach(listener::warn);
+        }
+        failures += backup.holes().size();
+    }
+
+    private void backUp(List<Listed> streams, Set<StreamId> lacking, Backup backup) throws IOException {
         BackupRun.lacks(store, lacking);
         try {
             for (Listed stream : streams) {
@@ -71,7 +84,6 @@ public final class BackupJob {
         } finally {
             BackupRun.lacks(store, lacking);
         }
-        failures += backup.holes().size();
     }
 
     /** Takes the step for one stream or journal. False if that fails; the others still have their turn. */
@@ -186,6 +198,7 @@ public final class BackupJob {
         if (part.member() != BackupSource.WHOLE && backup.through(part.id()).isBefore(end)) {
             throw new IOException("member " + part.member() + " doesn't give its newest events");
         }
+        backup.endsAt(part.id(), end);
         return backup.through(part.id());
     }
 

@@ -76,6 +76,9 @@ public final class Restore {
     /** The streams that earlier runs have written. */
     private final Set<Backed> written = new LinkedHashSet<>();
 
+    /** The streams whose newest events may be among the damaged ones, so that nothing in their archives shows the loss. */
+    private final Set<StreamId> withoutEnd = ConcurrentHashMap.newKeySet();
+
     private final List<String> leftOut = new ArrayList<>();
 
     /** The archives that {@link #open} has opened; null before that. */
@@ -223,7 +226,11 @@ public final class Restore {
         for (StreamRecord record : spread.values()) {
             Membership member = record.membership();
             if (member == null) {
-                report.accept(new SpreadRestore(store, root, record).run());
+                Restored restored = new SpreadRestore(store, root, record).run();
+                if (!restored.damage().isEmpty()) {
+                    withoutEnd.add(record.id());
+                }
+                report.accept(restored);
                 count++;
             } else {
                 leftOut.add(record.id().name() + " is left out: this is only member " + member.index() + " of its "
@@ -236,6 +243,11 @@ public final class Restore {
                             ? "there is no backup with a stream" + new BackupCheck(store).hintAtShards()
                             : String.join("; ", leftOut));
         }
+    }
+
+    /** The streams that may end too early, because the backup is damaged there. */
+    public Set<StreamId> withoutEnd() {
+        return Set.copyOf(withoutEnd);
     }
 
     /** The members of spread streams that {@link #run(Path)} hasn't written, in words. */
@@ -314,6 +326,8 @@ public final class Restore {
                             ends.put(
                                     restored.stream(),
                                     archives.stream(stream.record()).count());
+                        } else if (restored.last().isBefore(stream.segments().through())) {
+                            withoutEnd.add(restored.stream());
                         }
                         done.addAndGet(restored.stream().name().isHidden() ? 0 : 1);
                         taken.accept(0);

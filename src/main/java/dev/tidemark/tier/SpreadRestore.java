@@ -104,6 +104,8 @@ final class SpreadRestore {
                         whole.id(), settings, whole.createdMs(), false, null, whole.revision(), null, null)
                 .withEventsFormat(whole.storedFormat() >= StoredFormat.COLLECTIONS ? whole.storedFormat() : 0)
                 .with(erasure);
+        StreamRecord.Life life = whole.life();
+        record = life == null ? record : record.with(life);
         new StreamRecords(root).create(record);
         AtomicLong foldMs = new AtomicLong();
         try (Archive archives = new Archive(root, Restore.LIMITS, foldMs::get);

@@ -43,11 +43,15 @@ public record StreamObjects(String folder) {
 
     private static final String QUEUE = folderOf(StreamName.SHARED_QUEUE);
 
+    /** Start of the names of all collections' checkpoints. */
+    static final String CHECKPOINTS = ROOT + "!1fcollect!2f";
+
     public static StreamObjects of(StreamId stream) {
         return new StreamObjects(folderOf(stream.name()) + stream.generation() + "/");
     }
 
-    private static String folderOf(StreamName stream) {
+    /** Start of the names of all generations of a stream. */
+    static String folderOf(StreamName stream) {
         return ROOT + stream.diskName().replace('%', '!').replace('~', '!') + "/";
     }
 

@@ -262,7 +262,7 @@ final class BackupPromises {
         }
     }
 
-    private void checkKeeps(RestoredStream earlier, RestoredStream stream) {
+    void checkKeeps(RestoredStream earlier, RestoredStream stream) {
         StreamId id = stream.record().id();
         for (Position event : earlier.events().keySet()) {
             world.check(

@@ -13,14 +13,18 @@ import dev.tidemark.tier.BackupCheck;
 import dev.tidemark.tier.BackupJob;
 import dev.tidemark.tier.BackupRun;
 import dev.tidemark.tier.BackupSource;
+import dev.tidemark.tier.ObjectStore;
 import dev.tidemark.tier.TierContents;
+import dev.tidemark.tier.WithDeleted;
 import io.vertx.core.Future;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.Collection;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.NavigableMap;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.concurrent.Callable;
@@ -49,6 +53,9 @@ final class Backups {
     /** The content of the store at its last restore. */
     private Map<StreamName, RestoredStream> restored = Map.of();
 
+    /** The warnings of all runs, and the notes of restores. */
+    final List<String> warnings = new ArrayList<>();
+
     /** Those of the newest run. */
     private BackupPromises promises;
 
@@ -76,7 +83,7 @@ final class Backups {
             world.check(runs < 2, "no backup is complete without a fault");
         }
         if (holes.isEmpty() && !restored.isEmpty()) {
-            BackupStore tier = tierOfCluster(site.plan.shards());
+            BackupStore tier = tierOfCluster(store, site.plan.shards());
             promises.checkShards(shard -> tier.folder("shard-" + shard + "/"));
         }
     }
@@ -93,7 +100,7 @@ final class Backups {
         promises = new BackupPromises(world, site, model, store);
         BackupRequests requests = new BackupRequests(world, site, dice, meanwhile);
         List<String> notes = new ArrayList<>();
-        BackupJob job = new BackupJob(requests, store, new Notes(notes));
+        BackupJob job = new BackupJob(requests, store, new Notes(notes, warnings));
         List<BackupSource.Listed> streams;
         try {
             streams = requests.streams();
@@ -102,6 +109,7 @@ final class Backups {
             return false;
         }
         byte[] earlierNote = store.objects.get(NOTE);
+        int warned = warnings.size();
         boolean hasEnded = false;
         try {
             job.run(streams);
@@ -122,6 +130,7 @@ final class Backups {
         store.writesLeft = Integer.MAX_VALUE;
         site.run(0);
         notes.forEach(note -> checkNote(note, beganMs));
+        warnings.subList(warned, warnings.size()).forEach(this::checkWarning);
         if (hasEnded || hasNote) {
             check(
                     hasEnded && job.failures() == 0,
@@ -133,6 +142,14 @@ final class Backups {
             beginAnew();
         }
         return hasEnded && job.failures() == 0;
+    }
+
+    /** Runs the command on a server with damage that the model doesn't know. True if the command succeeds. */
+    boolean runUnchecked() throws IOException {
+        BackupRequests requests = new BackupRequests(world, site, dice, BackupRequests.NOTHING);
+        BackupJob job = new BackupJob(requests, store, new Notes(warnings, warnings));
+        job.run(requests.streams());
+        return job.failures() == 0;
     }
 
     private boolean isRestored(StreamId id) {
@@ -167,6 +184,21 @@ final class Backups {
         }
     }
 
+    /** A run names no stream for a gap that no fault has made. */
+    private void checkWarning(String warning) {
+        List<String> named = List.of(warning.split("[:,] "));
+        for (History stream : model.all()) {
+            String name = stream.kind.stream.value();
+            world.check(
+                    !(warning.contains("has a gap") && named.contains(name))
+                            || stream.mayHaveGap
+                            || holes.contains(name)
+                            || model.losses() > 0,
+                    "without a cause, %s",
+                    warning);
+        }
+    }
+
     private void check(boolean hasSucceeded, boolean restores) throws IOException {
         String warning = BackupRun.warning(store).orElse("");
         world.check(!hasSucceeded || warning.isEmpty(), "after a complete backup there is a %s", warning);
@@ -181,7 +213,35 @@ final class Backups {
             restored = hasStream ? offline(() -> RestoredStream.allOf(store, scratch())) : Map.of();
             world.count("backups that were restored and read");
             promises.checkRestored(restored, before, claims);
+            checkDeletedReturn(before.values());
         }
+    }
+
+    /** A stream that was deleted since an earlier restore comes back on request, with the events that it had then. */
+    private void checkDeletedReturn(Collection<RestoredStream> before) {
+        List<RestoredStream> gone = before.stream()
+                .filter(stream -> !stream.record().id().name().isHidden()
+                        && !isRestored(stream.record().id()))
+                .toList();
+        if (gone.isEmpty()) {
+            return;
+        }
+        List<String> wanted = gone.stream()
+                .map(stream -> stream.record().id())
+                .map(id -> id.name() + "@" + id.generation())
+                .toList();
+        Map<StreamName, RestoredStream> back = offline(() -> RestoredStream.allOf(withDeleted(wanted), scratch()));
+        for (RestoredStream earlier : gone) {
+            StreamId id = earlier.record().id();
+            RestoredStream found = back.get(id.name());
+            world.count("deleted streams that were restored");
+            world.check(found != null && found.record().id().equals(id), "the deleted %s doesn't come back", id);
+            promises.checkKeeps(earlier, found);
+        }
+    }
+
+    private ObjectStore withDeleted(List<String> wanted) throws IOException {
+        return WithDeleted.of(store, wanted, world.time.latestWallMs(), warnings::add);
     }
 
     /** Waits for a command that needs no server. The simulation's own thread counts as an event loop, where no call may block. */
@@ -199,7 +259,7 @@ final class Backups {
         return site.data.resolveSibling("restored");
     }
 
-    private record Notes(List<String> all) implements BackupJob.Listener {
+    private record Notes(List<String> all, List<String> warnings) implements BackupJob.Listener {
         @Override
         public void copying(StreamName name, long bytes) {}
 
@@ -209,6 +269,11 @@ final class Backups {
         @Override
         public void note(String text) {
             all.add(text);
+        }
+
+        @Override
+        public void warn(String text) {
+            warnings.add(text);
         }
     }
 
@@ -243,7 +308,7 @@ final class Backups {
         world.emptyRedis();
         world.folders.values().forEach(Map::clear);
         if (site.plan.inCluster()) {
-            restoreCluster(shards);
+            restoreCluster(store, shards);
         } else {
             Path data = site.owner.machine.remains();
             var unused = offline(() -> {
@@ -259,16 +324,39 @@ final class Backups {
         repeats.forEach(append -> site.owner.await("a repeated append", append.get()));
     }
 
+    /** The objects of the backup, for a script that damages them. */
+    NavigableMap<String, byte[]> objects() {
+        return store.objects;
+    }
+
+    /** Loses the processes, their disks, Redis and the tier, and restores the backup with options. The script starts the server. */
+    void restore(boolean acceptsLoss, String... deleted) throws IOException {
+        site.killAll();
+        world.time.run(1_000);
+        world.emptyRedis();
+        world.folders.values().forEach(Map::clear);
+        ObjectStore backup = offline(() -> withDeleted(List.of(deleted)));
+        if (site.plan.inCluster()) {
+            restoreCluster(backup, site.plan.shards());
+        } else {
+            Path data = site.owner.machine.remains();
+            var unused = offline(() -> {
+                Disk.deleteTree(data);
+                return OfflineRestore.run(backup, data, acceptsLoss, stream -> {}, warnings::add);
+            });
+        }
+    }
+
     /** Runs {@code tidemark cluster restore}, which also takes the backup of a single server. */
-    private BackupStore tierOfCluster(int shards) {
+    private BackupStore tierOfCluster(ObjectStore backup, int shards) {
         BackupStore tier = new BackupStore();
         var options = new ClusterInit.Options("backup", "simulated", shards, false, true);
-        var unused = offline(() -> new ClusterRestore(store, tier, options, site.data.getParent(), text -> {}).run());
+        var unused = offline(() -> new ClusterRestore(backup, tier, options, site.data.getParent(), text -> {}).run());
         return tier;
     }
 
-    private void restoreCluster(int shards) {
-        BackupStore tier = tierOfCluster(shards);
+    private void restoreCluster(ObjectStore backup, int shards) {
+        BackupStore tier = tierOfCluster(backup, shards);
         world.addShards(shards);
         tier.objects.forEach((name, bytes) -> {
             int folder = name.startsWith("shard-") ? name.indexOf('/') + 1 : 0;

@@ -10,6 +10,7 @@ import dev.tidemark.event.id.StreamName;
 import dev.tidemark.spread.Spread;
 import dev.tidemark.tier.BackupCheck;
 import dev.tidemark.tier.BackupRun;
+import dev.tidemark.tier.DeletedNames;
 import dev.tidemark.tier.MemberStore;
 import dev.tidemark.tier.ObjectStore;
 import dev.tidemark.tier.ObjectStore.Stored;
@@ -58,6 +59,7 @@ public final class ClusterRestore {
         TierContents contents = TierContents.of(backup);
         List<StreamRecord> records =
                 contents.streams().stream().map(TierContents.Held::record).toList();
+        DeletedNames.in(backup).ifPresent(progress);
         checkSource(contents, records);
         BackupRun.warning(backup).ifPresent(progress);
         mirror.tellOfCollections(records.stream());

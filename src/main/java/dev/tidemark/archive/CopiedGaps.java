@@ -1,0 +1,33 @@
+package dev.tidemark.archive;
+
+import dev.tidemark.archive.format.Excerpt;
+import dev.tidemark.event.id.Position;
+import org.jspecify.annotations.Nullable;
+
+/** Finds the gaps for damaged or lost events inside one copy of an archive, without unpacking events. One thread. */
+public final class CopiedGaps {
+    private final Excerpt excerpt = new Excerpt();
+    /** The highest key so far; null before the first excerpt. */
+    private @Nullable Position last;
+
+    private Position through = Position.ZERO;
+
+    /** Takes the next excerpts of the copy. */
+    public void take(byte[] excerpts) {
+        for (int at = CopiedPages.load(excerpt, excerpts, 0); at >= 0; at = CopiedPages.load(excerpt, excerpts, at)) {
+            // A waypoint names the event before it. If that hasn't come, a file is missing.
+            boolean isAfterHole = excerpt.isWaypoint() && last != null && excerpt.compareKey(last) > 0;
+            if (excerpt.isLost()) {
+                through = Position.max(through, excerpt.missingThrough());
+            } else if (isAfterHole || excerpt.marksHole()) {
+                through = Position.max(through, excerpt.key());
+            }
+            last = last == null ? excerpt.key() : Position.max(last, excerpt.key());
+        }
+    }
+
+    /** The end of the last gap; {@link Position#ZERO} if there is none. */
+    public Position through() {
+        return through;
+    }
+}

@@ -1,0 +1,69 @@
+package dev.tidemark.tier;
+
+import dev.tidemark.catalog.RecordText;
+import dev.tidemark.catalog.StreamRecord;
+import dev.tidemark.event.id.StreamName;
+import dev.tidemark.tier.ObjectStore.Stored;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.TreeMap;
+
+/**
+ * One generation of a stream or journal in a backup. A tombstone lacks the erasures and losses, but a backup keeps all earlier records.
+ *
+ * @param record the newest one that is no tombstone
+ * @param object has that record
+ * @param tombstones the records after it; empty unless the stream was deleted
+ */
+record Incarnation(StreamRecord record, Stored object, List<Stored> tombstones) {
+    boolean isDeleted() {
+        return !tombstones.isEmpty();
+    }
+
+    String folder() {
+        return StreamObjects.of(record.id()).folder();
+    }
+
+    /** All generations of a name, the oldest first. Blocks. */
+    static List<Incarnation> of(ObjectStore backup, StreamName name) throws IOException {
+        return read(backup, records(backup.list(StreamObjects.folderOf(name)))).stream()
+                .filter(one -> one.record.id().name().equals(name))
+                .toList();
+    }
+
+    /** The records in a listing, by generation. */
+    static Collection<List<Stored>> records(List<Stored> listing) {
+        Map<String, List<Stored>> byFolder = new TreeMap<>();
+        for (Stored object : listing) {
+            StreamObjects owner = StreamObjects.owning(object.name());
+            if (owner != null && StreamObjects.isRecord(object.name())) {
+                byFolder.computeIfAbsent(owner.folder(), folder -> new ArrayList<>())
+                        .add(object);
+            }
+        }
+        return byFolder.values();
+    }
+
+    /** The generations that have these {@link #records}, the oldest first. Blocks. */
+    static List<Incarnation> read(ObjectStore backup, Collection<List<Stored>> records) throws IOException {
+        List<Incarnation> all = new ArrayList<>();
+        SideBySide.run(backup, records, ofOne -> readOne(backup, ofOne), found -> found.ifPresent(all::add));
+        all.sort(Comparator.comparingLong(one -> one.record.createdMs()));
+        return all;
+    }
+
+    private static Optional<Incarnation> readOne(ObjectStore backup, List<Stored> records) throws IOException {
+        for (int i = records.size() - 1; i >= 0; i--) {
+            StreamRecord record = RecordText.parse(StreamObjects.text(backup, records.get(i)));
+            if (!record.deleted()) {
+                return Optional.of(new Incarnation(record, records.get(i), records.subList(i + 1, records.size())));
+            }
+        }
+        return Optional.empty();
+    }
+}
