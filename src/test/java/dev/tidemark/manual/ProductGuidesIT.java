@@ -7,7 +7,6 @@ import dev.tidemark.support.Waiting;
 import dev.tidemark.support.browser.Chromium;
 import dev.tidemark.support.build.Nightly;
 import dev.tidemark.support.build.Program;
-import dev.tidemark.support.build.Python;
 import dev.tidemark.support.build.TestJvms;
 import java.io.IOException;
 import java.net.URI;
@@ -80,7 +79,7 @@ class ProductGuidesIT {
                 Walkthrough reader =
                         new Walkthrough(folder, URI.create(browser.origin()).getPort())) {
             Terminals shell = reader.terminals();
-            installPython(shell);
+            shell.installPython();
             // A busy machine may take longer for 1,000 new streams than the client tries.
             reader.follow(Page.of("docs/dashboard.md")
                     .text()
@@ -89,7 +88,7 @@ class ProductGuidesIT {
                             "appendMany(readings, { deadlineMs: " + Waiting.DEADLINE_MS + ","));
             browser.open(Files.readString(folder.resolve("site/index.html")) + WATCH_DASHBOARD);
             Page shop = Page.of("docs/shop.md");
-            reader.follow(shop.text());
+            reader.follow(firstOrders(shop));
             String report = shop.blocks("").get(0);
             awaitOutput(shell, "python3 shop.py report", report);
             awaitTitle(browser, "999 at 20, 1 at 95");
@@ -116,10 +115,10 @@ class ProductGuidesIT {
     void theShopAfterARestore() throws IOException {
         try (Walkthrough reader = new Walkthrough(folder, TestJvms.freePort())) {
             Terminals shell = reader.terminals();
-            installPython(shell);
+            shell.installPython();
             shell.serve("tidemark serve");
             Page shop = Page.of("docs/shop.md");
-            reader.follow(shop.text());
+            reader.follow(firstOrders(shop));
             String report = shop.blocks("").get(0);
             awaitOutput(shell, "python3 shop.py report", report);
             assertEquals("", shell.run("""
@@ -147,6 +146,30 @@ class ProductGuidesIT {
     }
 
     @Test
+    void theShopDeletesOneOrderAndRecoversAnother() throws IOException {
+        try (Walkthrough reader = new Walkthrough(folder, TestJvms.freePort())) {
+            Terminals shell = reader.terminals();
+            shell.installPython();
+            shell.serve("tidemark serve");
+            Page shop = Page.of("docs/shop.md");
+            reader.follow(firstOrders(shop));
+            String report = shop.blocks("").get(0);
+            awaitOutput(shell, "python3 shop.py report", report);
+
+            reader.follow(shop.text().substring(firstOrders(shop).length()));
+
+            assertEquals("", shell.run("python3 shop.py place orders/9 90"));
+            awaitOutput(shell, "python3 shop.py report", report + "orders/9 placed 90\n");
+            assertEquals("2\n", shell.run("""
+                    kill $(jobs -p); wait; rm shop.db
+                    python3 shop.py project > project.log 2>&1 &
+                    curl $TIDEMARK_URL/v1/streams/all-orders/events | grep -o '"stream":"orders/1"' | wc -l
+                    """));
+            awaitOutput(shell, "python3 shop.py report", report + "orders/9 placed 90\n");
+        }
+    }
+
+    @Test
     void theChat() throws IOException {
         int port = TestJvms.freePort();
         try (Chromium browser = new Chromium();
@@ -161,8 +184,17 @@ class ProductGuidesIT {
                     """.formatted(port)));
             browser.openAt("http://127.0.0.1:" + port + "/?user=moderator");
             awaitTitle(browser, "100 rooms on 1, chat/7 (2), guest: Hello, moderator: Welcome");
-            assertEquals("", shell.run("say 0 Spam"));
+            assertEquals("", shell.run("""
+                    post() { curl -f "127.0.0.1:%d/$1" -d '{"room":"chat/'$2'","text":"'$3'","id":"'$4'"}'; }
+                    post type 7 > /dev/null
+                    post edit 7 Unread EVT0TFZRPoujWC > /dev/null
+                    id=$(post say 0 Ham); post 'edit?user=other' 0 Forged $id > /dev/null; post edit 0 Spam $id > /dev/null
+                    """.formatted(port)));
             awaitTitle(browser, "100 rooms on 1, chat/7 (2), guest: Hello, moderator: Welcome, erased");
+            assertEquals("erased\nerased\n", shell.run("""
+                    curl -H "Authorization: Bearer $(curl 127.0.0.1:%d/token)" $TIDEMARK_URL/v1/streams/chat%%2F0%%2Fedits/events |
+                      grep -oE 'Forged|Spam|erased[+]' | tr -d +
+                    """.formatted(port)));
 
             shell.killServer();
             assertEquals("", shell.run("say 7 Three & say 99 One & say 0 Meanwhile &"));
@@ -174,14 +206,14 @@ class ProductGuidesIT {
             assertEquals("", shell.run("say 0 Reload"));
             awaitTitle(browser, all + ", guest: Reload, reloaded");
             assertEquals("Hello\n", shell.run("""
-                    curl -H "Authorization: Bearer $(curl 127.0.0.1:%d/token)" "$TIDEMARK_URL/v1/tails?prefix=chat/0" | grep -oE 'Hello|Spam'
+                    curl -H "Authorization: Bearer $(curl 127.0.0.1:%d/token)" "$TIDEMARK_URL/v1/tails?prefix=chat/0" | grep -oE 'Hello|Ham|Spam'
                     """.formatted(port)));
 
             assertEquals(
                     "chat/7/messages\nchat/9/messages\n404\nno such room",
                     shell.run("""
                     token=$(curl '127.0.0.1:%1$d/token?user=visitor')
-                    curl -H "Authorization: Bearer $token" $TIDEMARK_URL/v1/streams | grep -oE 'chat/[^"]+'
+                    curl -H "Authorization: Bearer $token" $TIDEMARK_URL/v1/streams | grep -oE 'chat/[^"]+/messages'
                     curl -H "Authorization: Bearer $token" -o /dev/null -w '%%{http_code}\\n' $TIDEMARK_URL/v1/streams/chat%%2F70%%2Fmessages/events
                     curl '127.0.0.1:%1$d/say?user=visitor' -d '{"room":"chat/70","text":"In"}'; echo
                     """.formatted(port)).strip());
@@ -190,11 +222,9 @@ class ProductGuidesIT {
         }
     }
 
-    private static void installPython(Terminals shell) throws IOException {
-        shell.install(
-                "python3",
-                "env PYTHONPATH='%s' '%s' -B"
-                        .formatted(Path.of("src/main/python").toAbsolutePath(), Python.forTheClient()));
+    /** The shop's guide up to its first report. */
+    private static String firstOrders(Page shop) {
+        return shop.text().substring(0, shop.text().indexOf("## Delete an order"));
     }
 
     private static void awaitTitle(Chromium browser, String title) {

@@ -19,9 +19,11 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
 
-/** The blocks of {@code docs/recipes.md}, run as they stand there. */
+/** The recipe for DuckDB runs as it stands in {@code docs/recipes.md}. {@link GuidesIT} runs the others. */
 @Timeout(Waiting.TEST_DEADLINE_S)
 class RecipesIT {
+    static final String DUCK_DB = "## DuckDB and spreadsheets";
+
     private static final Page RECIPES = Page.of("docs/recipes.md");
 
     @RegisterExtension
@@ -59,7 +61,14 @@ class RecipesIT {
                         SERVER.url(),
                         "sh",
                         "-ec",
-                        tidemark + RECIPES.blocks("sh").get(0))
+                        tidemark
+                                + new Page(
+                                                RECIPES.file(),
+                                                RECIPES.text()
+                                                        .substring(
+                                                                RECIPES.text().indexOf(DUCK_DB)))
+                                        .blocks("sh")
+                                        .get(0))
                 .waitFor();
 
         assertEquals(List.of("origin,delay", "LAS,-5.0", "SFO,15.0"), output());

@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.tidemark.support.Command;
 import dev.tidemark.support.ServerProcess;
+import dev.tidemark.support.build.Python;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
@@ -38,6 +39,19 @@ final class Terminals implements AutoCloseable {
         Path launcher = Files.createDirectories(folder.resolve("bin")).resolve(name);
         Files.writeString(launcher, "#!/bin/sh\nexec " + command + " \"$@\"\n");
         assertTrue(launcher.toFile().setExecutable(true));
+    }
+
+    /** Lets {@code python3} find the client. */
+    void installPython() throws IOException {
+        install(
+                "python3",
+                "env PYTHONPATH='%s' '%s' -B"
+                        .formatted(Path.of("src/main/python").toAbsolutePath(), Python.forTheClient()));
+    }
+
+    /** All that the present server has logged. */
+    String log() {
+        return String.join("\n", Objects.requireNonNull(server).log());
     }
 
     private ProcessBuilder inFolder(String... command) {

@@ -16,14 +16,16 @@ import java.util.regex.Pattern;
  *
  * <ul>
  *   <li>A block after "save this as `NAME`:" becomes that file.
- *   <li>An {@code sh} block with {@code tidemark serve} replaces the server.
+ *   <li>An {@code sh} block with {@code tidemark serve} replaces the server, unless that runs in the background.
  *   <li>Any other {@code sh} block must print the {@code text} block that comes directly after it, or else nothing.
  * </ul>
  */
 final class Walkthrough implements AutoCloseable {
     private static final Pattern STEP = Pattern.compile(
             "(?ms)(?:[Ss]ave this as `([^`]+)`:\n\n)?^```(\\w*)\n(.*?)^```\n(?:\n```text\n(.*?)^```\n)?");
-    private static final Pattern PORT = Pattern.compile("\\b(8440|6380|6390|8000)\\b");
+    private static final Pattern PORT = Pattern.compile("\\b(8440|8441|6380|6390|8000)\\b");
+
+    private static final Pattern SERVE = Pattern.compile("(?m)tidemark serve(?!.*&$)");
 
     private final Path folder;
     private final Map<String, Integer> ports;
@@ -33,7 +35,17 @@ final class Walkthrough implements AutoCloseable {
     Walkthrough(Path folder, int sitePort) throws IOException {
         this.folder = folder;
         int port = TestJvms.freePort();
-        ports = Map.of("8440", port, "6380", TestJvms.freePort(), "6390", TestJvms.freePort(), "8000", sitePort);
+        ports = Map.of(
+                "8440",
+                port,
+                "8441",
+                TestJvms.freePort(),
+                "6380",
+                TestJvms.freePort(),
+                "6390",
+                TestJvms.freePort(),
+                "8000",
+                sitePort);
         terminals = new Terminals(folder, port);
     }
 
@@ -55,7 +67,7 @@ final class Walkthrough implements AutoCloseable {
                 Path file = folder.resolve(name);
                 Files.createDirectories(file.getParent());
                 Files.writeString(file, code);
-            } else if (commands && code.contains("tidemark serve")) {
+            } else if (commands && SERVE.matcher(code).find()) {
                 terminals.serve(code);
             } else if (commands) {
                 ShownOutput.assertMatches(shown == null ? "" : shown, terminals.run(code), code);
