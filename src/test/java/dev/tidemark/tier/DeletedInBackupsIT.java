@@ -3,6 +3,13 @@ package dev.tidemark.tier;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import dev.tidemark.client.Event;
+import dev.tidemark.client.Follow;
+import dev.tidemark.client.NewEvent;
+import dev.tidemark.client.Producer;
+import dev.tidemark.client.Subscriber;
+import dev.tidemark.client.Subscription;
+import dev.tidemark.client.TidemarkClient;
 import dev.tidemark.livelog.RedisProcess;
 import dev.tidemark.support.Command;
 import dev.tidemark.support.ServerProcess;
@@ -14,10 +21,11 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.CopyOnWriteArrayList;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Both options of a restore, for the kind of stream that the simulation lacks. */
+/** Both options of a restore, for an adopted stream, which the simulation lacks, and for a real subscriber. */
 @Nightly
 class DeletedInBackupsIT {
     @TempDir
@@ -48,6 +56,42 @@ class DeletedInBackupsIT {
 
             try (ServerProcess second = ServerProcess.start(restored, adopting)) {
                 Waiting.await().untilAsserted(() -> assertEquals(List.of("1-1", "2-1"), lines(second.api())));
+            }
+        }
+    }
+
+    @Test
+    void aSubscriberWithACursorOfTheOldServerGetsTheNewEvents() {
+        String backup = dir.resolve("backup").toString();
+        Path restored = dir.resolve("restored");
+        String cursor;
+        try (ServerProcess first = ServerProcess.start(dir.resolve("first"))) {
+            Producer producer = TidemarkClient.at(first.url()).producer("s");
+            producer.append(NewEvent.text("saved"));
+            Command.against(first.url(), "backup", backup).succeeded();
+            cursor = producer.append(NewEvent.text("lost")).cursor();
+        }
+        Command.run(List.of("restore", backup, "--data", restored.toString(), "--accept-loss"))
+                .succeeded();
+
+        List<String> got = new CopyOnWriteArrayList<>();
+        try (ServerProcess second = ServerProcess.start(restored)) {
+            TidemarkClient client = TidemarkClient.at(second.url());
+            Subscriber subscriber = new Subscriber() {
+                @Override
+                public void event(Event event) {
+                    got.add(event.text());
+                }
+
+                @Override
+                public void caughtUp(String at) {
+                    got.add("caught up");
+                }
+            };
+            try (Subscription unused = client.subscribe("s", Follow.after(cursor), subscriber)) {
+                Waiting.await().until(() -> got.contains("caught up"));
+                client.producer("s").append(NewEvent.text("new"));
+                Waiting.await().untilAsserted(() -> assertEquals(List.of("caught up", "new"), got));
             }
         }
     }
