@@ -88,10 +88,11 @@ class DeletedInBackupsIT {
                     got.add("caught up");
                 }
             };
-            try (Subscription unused = client.subscribe("s", Follow.after(cursor), subscriber)) {
+            try (Subscription subscription = client.subscribe("s", Follow.after(cursor), subscriber)) {
                 Waiting.await().until(() -> got.contains("caught up"));
                 client.producer("s").append(NewEvent.text("new"));
                 Waiting.await().untilAsserted(() -> assertEquals(List.of("caught up", "new"), got));
+                Waiting.await().until(() -> !cursor.equals(subscription.cursor()));
             }
         }
     }
