@@ -64,6 +64,11 @@ public final class ArchiveCopy {
         /** Reads from the excerpts, or gives {@code nothing} if there are none. */
         <T> T read(Supplier<T> nothing, Function<ReaderLease, T> read);
 
+        /** The same for a read of few excerpts, which needn't open the files. It may run twice, so it must have no side effects. */
+        default <T> T readFew(Supplier<T> nothing, Function<ReaderLease, T> read) {
+            return read(nothing, read);
+        }
+
         /** The same for an archive in several places: reads from the one that has the next event above a position. */
         default <T> T readAfter(Position after, Supplier<T> nothing, Function<ReaderLease, T> read) {
             return read(nothing, read);

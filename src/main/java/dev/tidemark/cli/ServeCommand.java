@@ -73,6 +73,7 @@ final class ServeCommand implements Runnable {
         LogFormat.use(configuration);
         HeapWatch.begin();
         Server server = Server.start(configuration);
+        PrepareClasses.laterIfWanted();
         server.awaitStop();
     }
 

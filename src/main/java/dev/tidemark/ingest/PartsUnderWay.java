@@ -23,7 +23,7 @@ final class PartsUnderWay {
     static final int CROWDED = 2_048;
     /** Parts that a request may always have under way, so that it never waits for another request. */
     static final int UNDER_WAY_MIN = 8;
-    /** Time after which no further part begins. */
+    /** Time without a stored part after which no further part begins. */
     static final long BEGIN_MS_MAX = 10_000;
     /** A standstill is counted in looks at this interval, so that one pause of this process isn't taken for one. */
     private static final long LOOK_MS = 100;
@@ -36,10 +36,10 @@ final class PartsUnderWay {
     /** Parts under way of all requests, on any event loop. */
     private final AtomicInteger ofAll;
 
-    private final long untilNs;
     private final PartOutcome[] outcomes;
     private final Promise<List<PartOutcome>> all = Promise.promise();
 
+    private long untilNs;
     private int begun;
     private int ended;
     private int looksSinceAnEnd;
@@ -147,6 +147,9 @@ final class PartsUnderWay {
     private void end(int index, PartOutcome outcome) {
         outcomes[index] = outcome;
         ended++;
+        if (outcome instanceof PartOutcome.Stored) {
+            untilNs = clock.monotonicNs() + BEGIN_MS_MAX * 1_000_000;
+        }
         looksSinceAnEnd = 0;
         ofAll.decrementAndGet();
         goOn();

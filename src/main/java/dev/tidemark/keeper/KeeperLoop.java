@@ -26,6 +26,11 @@ public final class KeeperLoop {
     /** Factor by which an append waits longer for a busy Redis than for a silent one. */
     private static final int BUSY_FACTOR = 10;
 
+    /** Factor by which an append waits longer for its opening while other stripes open. */
+    private static final int OPENINGS_FACTOR = 3;
+    /** Time without an opening after which the openings count as stalled. */
+    private static final long OPENINGS_PAUSE_NS = 2_000_000_000;
+
     private static final long BACKOFF_NS_MIN = 50_000_000;
     private static final long BACKOFF_NS_MAX = 500_000_000;
 
@@ -62,6 +67,8 @@ public final class KeeperLoop {
     /** Time until which the loop catches up with what arrived while it stood still. */
     private long caughtUpNs;
 
+    private long openingsUntilNs;
+
     KeeperLoop(
             Clock clock,
             StripeAppender.Connector connector,
@@ -81,6 +88,17 @@ public final class KeeperLoop {
         this.answeredNs = clock.monotonicNs();
         this.beatDueNs = answeredNs;
         this.caughtUpNs = answeredNs;
+        this.openingsUntilNs = answeredNs;
+    }
+
+    /** Notes that a stripe has opened. */
+    public void opened() {
+        openingsUntilNs = clock.monotonicNs() + OPENINGS_PAUSE_NS;
+    }
+
+    /** Longest time that an append waits for its stripe to open. After a start, many stripes wait their turn, and that is no standstill. */
+    public long openMsMax() {
+        return limits.openMs() * (clock.monotonicNs() - openingsUntilNs < 0 ? OPENINGS_FACTOR : 1);
     }
 
     // ---- connection ----

@@ -171,6 +171,20 @@ class ManyAppendsTest {
                 lastPartAfter(PRODUCER, () -> nowNs += PartsUnderWay.BEGIN_MS_MAX * 1_000_000));
     }
 
+    @Test
+    void aSlowRequestGoesOnWhileItsPartsAreStored() {
+        Future<List<PartOutcome>> all = append(PRODUCER, streams(300));
+        for (int i = 0; i < ends.size(); i++) {
+            nowNs += PartsUnderWay.BEGIN_MS_MAX * 1_000_000 / 2;
+            ends.get(i).complete();
+        }
+        assertEquals(
+                300,
+                all.result().stream()
+                        .filter(PartOutcome.Stored.class::isInstance)
+                        .count());
+    }
+
     private String lastPartAfter(ProducerHeaders producer, Runnable change) {
         Future<List<PartOutcome>> all = append(producer, streams(300));
         change.run();

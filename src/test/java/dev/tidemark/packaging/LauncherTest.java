@@ -9,6 +9,7 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -48,6 +49,29 @@ class LauncherTest {
         assertTrue(flags(17, Map.of(variable, "-Xmx1g"), "--version").contains("+UseSerialGC"));
         String flags = flags(17, Map.of(variable, "-Xmx1g -XX:+UseZGC"), "--version");
         assertTrue(flags.contains("-Xshare:dump") && !flags.contains("-XX:+Use"), flags);
+    }
+
+    @Test
+    void theServerIsAskedForItsClassesOnceAndThenStartsWithThem() throws Exception {
+        Map<String, String> environment =
+                Map.of("XDG_CACHE_HOME", dir.toString(), "PATH", pathWith(Map.of("stat", "printf 7-8-")));
+        Path classes = dir.resolve("tidemark/7-8-server-classes");
+        assertTrue(flags(17, environment, "serve").contains(" -Dtidemark.classes=" + classes + " -jar"));
+        Files.createFile(classes);
+        assertFalse(flags(17, environment, "serve").contains("classes"), "a failure isn't repeated");
+        Files.writeString(classes, "prepared");
+        String flags = flags(17, environment, "serve");
+        assertTrue(flags.contains("-XX:SharedArchiveFile=" + classes) && !flags.contains("-Dtidemark.classes"), flags);
+
+        Map<String, String> withOwn = new HashMap<>(environment);
+        withOwn.put("JDK_JAVA_OPTIONS", "-Xshare:off");
+        assertFalse(flags(17, withOwn, "serve").contains("classes"));
+    }
+
+    @Test
+    void theServerStartsWithoutACache() throws Exception {
+        String flags = flags(17, Map.of("XDG_CACHE_HOME", "/dev/null/cache"), "serve");
+        assertTrue(flags.endsWith("tidemark.jar serve\n") && !flags.contains("classes"), flags);
     }
 
     @Test

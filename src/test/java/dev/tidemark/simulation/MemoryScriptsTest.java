@@ -17,6 +17,7 @@ import dev.tidemark.livelog.FakeLiveLog;
 import dev.tidemark.livelog.LiveLogException;
 import io.vertx.core.Future;
 import java.io.IOException;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.stream.IntStream;
@@ -224,6 +225,26 @@ class MemoryScriptsTest {
             s.awaitIdle("s");
             s.world.redis.refuseNext(FakeLiveLog.Command.CREATE_STREAM, LiveLogException.Kind.OUT_OF_MEMORY, 100);
             assertRefusedAfterOneWait(s);
+        });
+    }
+
+    @Test
+    void aSlowStreamKeepsItsLastChunkUntilSomebodyReadsIt() throws Exception {
+        play(SERVER, FOLDERS, s -> {
+            List<String> all = new ArrayList<>();
+            for (int i = 0; i < 30; i++) {
+                all.add("event " + i);
+                s.archive("s", all.get(i));
+                if (i == 14) {
+                    assertEquals(1, held(s));
+                    assertEquals(
+                            all.subList(5, 15), ScriptedClient.texts(tail(s, 10).events()));
+                    assertEquals(10, held(s));
+                }
+                if (i >= 14) {
+                    assertTailFrom(MEMORY, s, 10, all);
+                }
+            }
         });
     }
 }

@@ -496,4 +496,10 @@ public final class Excerpt {
     public String toString() {
         return "excerpt of kind " + kind() + " at " + keyMs() + "-" + keySeq() + ", " + length + " bytes";
     }
+
+    /** True if this excerpt may stand after an event in a file. Only an excerpt without events may share that event's position. */
+    public boolean mayFollow(Position event) {
+        int order = block() == null ? compareKey(event) : firstKey().compareTo(event);
+        return order > 0 || (order == 0 && !hasEvents());
+    }
 }

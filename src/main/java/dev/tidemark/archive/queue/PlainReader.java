@@ -3,6 +3,7 @@ package dev.tidemark.archive.queue;
 import dev.tidemark.archive.format.ArchiveTotals;
 import dev.tidemark.archive.format.RollFileHeader;
 import dev.tidemark.archive.format.RollFiles;
+import dev.tidemark.event.id.Position;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
@@ -29,6 +30,8 @@ public final class PlainReader extends ExcerptReader implements AutoCloseable {
     private static final int END_OF_FILE = 0xc000_0000;
 
     private static final int WINDOW_BYTES = 8 << 10;
+    /** Size up to which reading a whole file costs less than opening it with the library. */
+    private static final int SMALL_FILE_BYTES = 512 << 10;
 
     private final ArchiveFolder folder;
     private final ArchiveTotals newest;
@@ -87,6 +90,35 @@ public final class PlainReader extends ExcerptReader implements AutoCloseable {
             long last = index.lastKnown();
             expect(walkTo(index, last) && !walkOn(index, last + index.spacing()));
             return next;
+        } catch (IOException e) {
+            throw new Unclear();
+        }
+    }
+
+    /**
+     * Finds the end of a small file by reading all of it, if nothing about the file is in doubt.
+     *
+     * @param through no excerpt may lie above this position
+     */
+    public static ArchiveTotals wholeFile(ArchiveFolder folder, int cycle, Position through, int excerptBytesMax) {
+        ArchiveTotals bound = new ArchiveTotals();
+        bound.cycle = cycle;
+        bound.count = Long.MAX_VALUE;
+        ArchiveTotals found = new ArchiveTotals();
+        found.cycle = cycle;
+        try (PlainReader reader = new PlainReader(folder, bound, excerptBytesMax)) {
+            long lastPlace = reader.enter(cycle).lastPlace();
+            expect(lastPlace <= SMALL_FILE_BYTES);
+            do {
+                expect(reader.read(cycle, found.count) == Found.EXCERPT
+                        && reader.excerpt.mayFollow(found.last)
+                        && reader.excerpt.compareKey(through) <= 0);
+                found.read(reader.excerpt, reader.end);
+            } while (reader.at < lastPlace);
+            bound.count = found.count;
+            bound.last = found.last;
+            expect(found.count > 1 && reader.provenEnd() == found.end);
+            return found;
         } catch (IOException e) {
             throw new Unclear();
         }

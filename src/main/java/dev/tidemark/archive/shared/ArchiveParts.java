@@ -265,16 +265,19 @@ final class ArchiveParts {
     }
 
     private Map<Integer, List<StoredRequest>> producers(RecentPart.Loaded recent, ProducerBounds bounds) {
-        ProducerScan scan = new ProducerScan();
-        Position split = recent.start().last;
-        if (!bounds.from().isAfter(split) && folder() instanceof ArchiveCopy.Source files) {
-            ProducerBounds older = new ProducerBounds();
-            older.set(bounds.from(), Position.min(bounds.through(), split));
-            var unused = files.read(() -> scan, lease -> scan.read(lease, older));
-        }
+        ProducerScan scan = producersInFolder(bounds, recent.start().last);
         return recent.archive()
                 .read(() -> scan, lease -> scan.read(lease, bounds))
                 .found();
+    }
+
+    private ProducerScan producersInFolder(ProducerBounds bounds, Position split) {
+        if (bounds.from().isAfter(split) || !(folder() instanceof ArchiveCopy.Source files)) {
+            return new ProducerScan();
+        }
+        ProducerBounds older = new ProducerBounds();
+        older.set(bounds.from(), Position.min(bounds.through(), split));
+        return files.readFew(ProducerScan::new, lease -> new ProducerScan().read(lease, older));
     }
 
     /** See {@link ArchiveAppender#ordinalsAbove}. */

@@ -391,6 +391,8 @@ public final class Moves {
                     : Summary.decode(head.summary()).parts();
             return Head.of(record).with(new Summary(old.withBody(0, 0, old), known, base, proven, 0));
         });
+        // Leaves the marker of a clean stop, so that a start after a kill has nothing to force.
+        folder.close();
     }
 
     void becomeDirect(Row row) {

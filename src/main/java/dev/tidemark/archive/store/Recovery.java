@@ -87,6 +87,7 @@ public final class Recovery {
                 }
                 int newest = cycles[cycles.length - 1];
                 ArchiveTotals end = marker == null ? null : unchanged(newest, marker);
+                end = end == null ? whole(newest) : end;
                 end = end == null ? check(newest, marker) : end;
                 if (end != null) {
                     if (marker == null || !isSame(marker, end)) {
@@ -109,6 +110,15 @@ public final class Recovery {
             ArchiveTotals end = marker.copy();
             end.end = reader.provenEnd();
             return end;
+        } catch (PlainReader.Unclear unclear) {
+            return null;
+        }
+    }
+
+    /** The end of a small file that is plainly good; else null. After a kill, that spares most streams the opening of their queue. */
+    private @Nullable ArchiveTotals whole(int cycle) {
+        try {
+            return PlainReader.wholeFile(folder, cycle, through, blockBytes / 4);
         } catch (PlainReader.Unclear unclear) {
             return null;
         }
@@ -228,10 +238,7 @@ public final class Recovery {
             stop = reader.read(end.cycle, end.count);
             if (stop == Found.EXCERPT) {
                 Excerpt excerpt = reader.excerpt();
-                int order = excerpt.block() == null
-                        ? excerpt.compareKey(end.last)
-                        : excerpt.firstKey().compareTo(end.last);
-                if (order < 0 || (order == 0 && excerpt.hasEvents()) || excerpt.compareKey(through) > 0) {
+                if (!excerpt.mayFollow(end.last) || excerpt.compareKey(through) > 0) {
                     stop = Found.DAMAGED;
                     return totalsKnown;
                 }

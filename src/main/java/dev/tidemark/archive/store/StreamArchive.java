@@ -181,9 +181,7 @@ public final class StreamArchive implements ArchiveAppender, ArchiveCopy.Source 
         Function<ReaderLease, Optional<LongFiles.Extent>> oldest = lease -> Optional.ofNullable(lease.last(0))
                 .filter(last -> folder.rule().isLong(lease.cycle(0), last))
                 .map(last -> new LongFiles.Extent(folder.files().startMs(lease.cycle(0)), last));
-        open();
-        return Objects.requireNonNullElseGet(files.readPlainly(oldest), () -> read(Optional::empty, oldest))
-                .orElse(null);
+        return readFew(Optional::empty, oldest).orElse(null);
     }
 
     @Override
@@ -368,6 +366,12 @@ public final class StreamArchive implements ArchiveAppender, ArchiveCopy.Source 
     }
 
     @Override
+    public <T> T readFew(Supplier<T> nothing, Function<ReaderLease, T> read) {
+        open();
+        return Objects.requireNonNullElseGet(files.readPlainly(read), () -> read(nothing, read));
+    }
+
+    @Override
     public ArchivePage read(Position after, Position through, int eventsMax, int bytesMax) {
         return read(after, through, eventsMax, bytesMax, null);
     }
@@ -420,10 +424,7 @@ public final class StreamArchive implements ArchiveAppender, ArchiveCopy.Source 
 
     @Override
     public Map<Integer, List<StoredRequest>> producers() {
-        return hasProducers()
-                ? Objects.requireNonNullElseGet(
-                        files.readPlainly(ProducerScan::run), () -> read(Map::of, ProducerScan::run))
-                : Map.of();
+        return hasProducers() ? readFew(Map::of, ProducerScan::run) : Map.of();
     }
 
     @Override

@@ -499,7 +499,7 @@ public final class AppendQueue {
                             ? notReady(append, why)
                             : Problem.unavailable(Stored.UNKNOWN, "the live log didn't answer in time"));
         }
-        producers.expire(answerMs + roomMs, context.clock.monotonicNs());
+        producers.expire(loop.openMsMax(), answerMs + roomMs, context.clock.monotonicNs());
     }
 
     private static Problem notReady(PendingAppend append, String why) {

@@ -378,11 +378,11 @@ final class ProducerTable {
      *
      * @param waitMs longest time that a request waits for others of its producer
      */
-    void expire(long waitMs, long nowNs) {
+    void expire(long openMs, long waitMs, long nowNs) {
         if (waiting == 0) {
             return;
         }
-        List<PendingAppend> late = take(unknown, append -> ageMs(append, nowNs) > limits.openMs());
+        List<PendingAppend> late = take(unknown, append -> ageMs(append, nowNs) > openMs);
         failAll(late, "the stream is still being opened; try again");
         late = new ArrayList<>();
         for (Turn turn : turns.values()) {

@@ -332,6 +332,7 @@ public final class StripeKeeper extends StripeOwner {
     }
 
     private void opened(StripeOpening found) {
+        loop.opened();
         found.noteNewest();
         context.published.liveLogAtOpening = found.liveLog();
         if (found.finish != null || !found.losses.all().isEmpty()) {
@@ -478,7 +479,7 @@ public final class StripeKeeper extends StripeOwner {
             }
             memory.tick();
             long waitMs = switch (state) {
-                case OPENING -> loop.limits.openMs();
+                case OPENING -> loop.openMsMax();
                 case OPEN -> loop.turnMsMax();
                 default -> loop.limits.resumeMs();
             };

@@ -490,9 +490,11 @@ public final class StripeMemory {
     @CanIgnoreReturnValue
     private boolean releaseFolded(long keepEvents) {
         ChunkLog chunks = timeline();
-        return chunks.release((chunk, freed) ->
-                        !chunk.last().isAfter(watermark) && chunks.count() - chunk.count() >= keepEvents)
-                > 0;
+        ChunkLog.Leaving isSurplus = (chunk, freed) -> {
+            long newer = chunks.count() - chunk.count();
+            return !chunk.last().isAfter(watermark) && (newer >= keepEvents || (newer > 0 && depth.spares(chunk)));
+        };
+        return chunks.release(isSurplus) > 0;
     }
 
     /**

@@ -1,5 +1,6 @@
 package dev.tidemark.keeper.stripe;
 
+import dev.tidemark.event.chunk.Chunk;
 import dev.tidemark.event.settings.Setting;
 import dev.tidemark.keeper.KeeperStream;
 import dev.tidemark.livelog.PageWalk;
@@ -11,6 +12,9 @@ final class TailDepth {
 
     /** Events that stay for followers, so that a fold rarely overtakes one. */
     private static final int FOLLOWED = 1_024;
+
+    /** A chunk with fewer events takes more heap for itself than for them. */
+    private static final int CHUNK_EVENTS_MIN = 4;
 
     private final StripeContext context;
 
@@ -38,6 +42,11 @@ final class TailDepth {
         int capacity = context.stream.settings().tailCapacity();
         int least = Math.max(forTrims(), context.stream.hasFollowers() ? FOLLOWED : SHORT);
         return followsReaders(context) ? Math.min(capacity, Math.max(least, read())) : capacity;
+    }
+
+    /** True if a folded chunk may leave although it is among the newest {@link #events}. A slow stream without readers keeps only its last. */
+    boolean spares(Chunk chunk) {
+        return chunk.count() < CHUNK_EVENTS_MIN && isUnread() && forTrims() == 0;
     }
 
     /** A short live log is trimmed to the event, and the ids in memory spare each trim a read. */

@@ -14,6 +14,7 @@ import dev.tidemark.event.settings.StreamSettings;
 import dev.tidemark.event.settings.Units;
 import dev.tidemark.fold.StreamStore;
 import dev.tidemark.keeper.IdleStreams;
+import dev.tidemark.keeper.KeeperStream;
 import dev.tidemark.keeper.StreamDirectory;
 import dev.tidemark.livelog.LiveLog;
 import dev.tidemark.retention.IdleRound;
@@ -187,8 +188,18 @@ final class YoungQueue {
         new QueueAdmission(ground, streams, () -> {
                     withQueue.forEach(Runnable::run);
                     withQueue.clear();
+                    registerNew(streams);
                 })
                 .start();
+    }
+
+    /** Lets the streams that were created just before the queue enter it with their first fold, which then makes no files. */
+    private void registerNew(StreamDirectory streams) {
+        for (KeeperStream stream : streams.view()) {
+            if (stream.createdHere() && !queue.catalog().has(stream.id())) {
+                var unused = idle().isRegistered(stream);
+            }
+        }
     }
 
     private void gatherFolds(RetentionVerticle retention) {

@@ -312,9 +312,9 @@ class ProducerTableTest {
         sent(producer(0, 0));
         Try again = notSent(producer(0, 0));
         Try next = notSent(producer(0, 1));
-        table.expire(1_000, 1_000_000_000L);
+        table.expire(5_000, 1_000, 1_000_000_000L);
         again.isOpen();
-        table.expire(1_000, 1_001_000_000L);
+        table.expire(5_000, 1_000, 1_001_000_000L);
         assertEquals("unknown", again.problem().fields().get("stored"));
         assertEquals("no", next.problem().fields().get("stored"));
         assertFalse(table.hasWaiting());
@@ -403,9 +403,9 @@ class ProducerTableTest {
         Try waits = tried(producer(0, 0), "0");
         assertFalse(cold.admit(waits.append, nowMs));
         cold.restoring();
-        cold.expire(1_000, 5_000_000_000L);
+        cold.expire(5_000, 1_000, 5_000_000_000L);
         waits.isOpen();
-        cold.expire(1_000, 5_001_000_000L);
+        cold.expire(5_000, 1_000, 5_001_000_000L);
         assertEquals("unknown", waits.problem().fields().get("stored"));
         assertFalse(cold.hasWaiting());
     }

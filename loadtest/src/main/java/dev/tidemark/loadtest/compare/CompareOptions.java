@@ -207,7 +207,7 @@ record CompareOptions(
                                      --rounds is 2, --seconds 1, --jit 3
                 --rows java,js,python  languages, or rows such as java-send: one, callers, streams, tail, send, workers
               --quiet                quiet streams and small machines, also with --old; --rounds is 1, --payloads quakes
-                --rows LIST          of idle,live,open,memory,small,overload,fleet,tails,follows; each writes its own section
+                --rows LIST          of idle,live,open,kill,memory,small,overload,fleet,launcher,tails,follows; each writes a section
                                      idle, live: first tails of 3 and 20 times --streams 1000; their data stays in --build, under quiet/
                                      open: the first append to half of --streams after a restart
                                      memory, small, overload: batches to --streams for --jit 10 and --sustained 30 seconds

@@ -26,6 +26,9 @@ final class FleetRate {
         }
     }
 
+    /** @param jvmMiB the JVM's memory at the end, without mapped files */
+    private record Result(Period period, double jvmMiB, double redisMiB) {}
+
     private final CompareOptions options;
     private final Events events;
     private final int streams;
@@ -54,7 +57,7 @@ final class FleetRate {
         Map<Setup, List<Period>> periods = new LinkedHashMap<>();
         for (int round = 0; round < options.rounds(); round++) {
             for (Setup setup : order) {
-                Period period = turn(setup);
+                Period period = turn(setup).period;
                 System.out.println("    " + setup.title() + ": " + period);
                 periods.computeIfAbsent(setup, none -> new ArrayList<>()).add(period);
             }
@@ -69,7 +72,39 @@ final class FleetRate {
                 table(new InTurns<>(periods), few));
     }
 
-    private Period turn(Setup setup) throws IOException, InterruptedException {
+    /** Memory and latency with many streams alone, beside the older build. */
+    String memory() throws IOException, InterruptedException {
+        List<Setup> order = new ArrayList<>(List.of(new Setup("", options.jar(), streams)));
+        if (options.hasOld()) {
+            order.add(new Setup(", older build", options.old(), streams));
+        }
+        Map<Setup, List<Result>> results = new LinkedHashMap<>();
+        for (int round = 0; round < options.rounds(); round++) {
+            for (Setup setup : order) {
+                results.computeIfAbsent(setup, none -> new ArrayList<>()).add(turn(setup));
+            }
+            Collections.reverse(order);
+        }
+        InTurns<Setup, Result> turns = new InTurns<>(results);
+        Table table = new Table("streams", "JVM, MiB", "Redis, MiB", "p50, ms", "p99, ms", "CPU, µs an event", "refusals");
+        results.forEach((setup, all) -> table.row(
+                setup.title(),
+                Unit.EVENTS.number(turns.median(setup, Result::jvmMiB)),
+                Unit.EVENTS.number(turns.median(setup, Result::redisMiB)),
+                FleetLoad.tenths(turns.median(setup, result -> result.period.p50Ms())),
+                FleetLoad.tenths(turns.median(setup, result -> result.period.p99Ms())),
+                FleetLoad.tenths(turns.median(setup, result -> result.period.cpuMicros())),
+                "" + all.stream().mapToLong(result -> result.period.refusals()).sum()));
+        return String.format(
+                Locale.ROOT,
+                "%,d single appends a second for %d s, after %d s of warm-up, with default settings. Memory is that at the end.\n\n%s",
+                PER_SECOND,
+                options.times().seconds(),
+                options.jitSeconds(),
+                table);
+    }
+
+    private Result turn(Setup setup) throws IOException, InterruptedException {
         Tidemark.Start start = options.build(setup.jar);
         if (!withLauncher) {
             start = new Tidemark.Start(start.jar(), start.parent(), List.of(), start.arguments(), start.environment());
@@ -90,8 +125,12 @@ final class FleetRate {
                         periods.add(load.measure(options.jitSeconds(), () -> {}));
                         periods.add(load.measureRest(() -> {}));
                     });
-            System.out.printf(Locale.ROOT, "    JVM: %,.0f MiB%n", ProcessFigures.anonymousMiB(server.pid()));
-            return periods.get(1);
+            Result result = new Result(
+                    periods.get(1),
+                    ProcessFigures.anonymousMiB(server.pid()),
+                    ProcessFigures.anonymousMiB(server.redisPid()));
+            System.out.printf(Locale.ROOT, "    JVM: %,.0f MiB; p99: %.1f ms%n", result.jvmMiB, result.period.p99Ms());
+            return result;
         }
     }
 

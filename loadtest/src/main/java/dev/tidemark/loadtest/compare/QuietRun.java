@@ -16,7 +16,7 @@ import java.util.regex.Pattern;
 /** Quiet streams and small machines: first tails, first appends, memory and overload. Each row is measured by itself. */
 record QuietRun(CompareOptions options) {
     static final List<String> ROWS =
-            List.of("idle", "live", "open", "memory", "small", "overload", "fleet", "tails", "follows");
+            List.of("idle", "live", "open", "kill", "memory", "small", "overload", "fleet", "launcher", "tails", "follows");
 
     private static final int WRITERS = 64;
     private static final int BATCH = 100;
@@ -31,6 +31,9 @@ record QuietRun(CompareOptions options) {
             case "follows" ->
                 "## Many streams on one connection\n\n" + head + new ManyStreamReads(options).follows(builds());
             case "open" -> "## The first append after a restart\n\n" + head + new FirstAppends(options).run(builds());
+            case "kill" -> "## A start after a kill\n\n" + head + new ColdStarts(options).run(builds());
+            case "launcher" ->
+                "## A fleet's memory\n\n" + head + new FleetRate(options, 20 * options.streams(), true).memory();
             case "memory" -> "## Memory without readers\n\n" + head + writes(UnaryOperator.identity(), true);
             case "small" -> "## A heap of 512 MiB\n\n" + head + writes(start -> start.withJvm("-Xmx512m"), false);
             case "overload" ->

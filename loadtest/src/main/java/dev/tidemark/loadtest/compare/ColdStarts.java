@@ -1,0 +1,98 @@
+package dev.tidemark.loadtest.compare;
+
+import dev.tidemark.loadtest.Events;
+import dev.tidemark.loadtest.Http;
+import dev.tidemark.loadtest.system.ProcessFigures;
+import dev.tidemark.loadtest.system.Programs;
+import dev.tidemark.loadtest.system.Tidemark;
+import java.io.IOException;
+import java.net.SocketTimeoutException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.function.ToDoubleFunction;
+
+/** The CPU time of a start after a kill, and of the first write to the stored streams. It includes the JIT compilers. */
+record ColdStarts(CompareOptions options) {
+    private static final int TRIES_MAX = 10;
+    private static final int LATER_WRITES = 5;
+
+    private record Seconds(double ready, double firstWrite, double laterWrites, int refusals) {}
+
+    /** @param builds the last one is the base of the ratios */
+    String run(Map<String, Tidemark.Start> builds) throws IOException, InterruptedException {
+        Path classes = Files.createTempDirectory(options.server().parent(), "classes").resolve("server-classes");
+        Map<String, Tidemark.Start> sides = new LinkedHashMap<>(builds);
+        sides.put(Side.TIDEMARK.title(), withPreparedClasses(options.server(), classes));
+        String base = List.copyOf(sides.keySet()).get(sides.size() - 1);
+        InTurns<String, Seconds> turns =
+                InTurns.measure(options.rounds(), sides.keySet(), side -> turn(side, sides.get(side)));
+        Files.delete(classes);
+        Files.delete(classes.resolveSibling("server-classes.lock"));
+        Files.delete(classes.getParent());
+
+        Table table = new Table("side", "until ready, s", "first write, s", LATER_WRITES + " later writes, s", "refusals");
+        List<ToDoubleFunction<Seconds>> columns = List.of(Seconds::ready, Seconds::firstWrite, Seconds::laterWrites);
+        turns.figures().forEach((side, all) -> {
+            List<String> cells = columns.stream()
+                    .map(column -> String.format(Locale.ROOT, "%.2f", turns.median(side, column))
+                            + (side.equals(base) ? "" : ": " + turns.ratios(side, base, column).shown()))
+                    .toList();
+            table.row(side, cells.get(0), cells.get(1), cells.get(2), "" + all.stream().mapToInt(Seconds::refusals).sum());
+        });
+        return "CPU time of the server after a kill. A write is one `POST /v1/events` with a producer to "
+                + options.streams() + " streams, which have two archived events each.\n\n" + table;
+    }
+
+    /** Adds the archive of classes that {@code bin/tidemark} uses from the second start on. */
+    private static Tidemark.Start withPreparedClasses(Tidemark.Start start, Path classes)
+            throws IOException, InterruptedException {
+        String unused = Programs.output(List.of(
+                Tidemark.javaExecutable(), "-cp", start.jar().toString(), "dev.tidemark.cli.PrepareClasses", classes.toString()));
+        return start.withJvm("-XX:SharedArchiveFile=" + classes, "-XX:+VerifySharedSpaces");
+    }
+
+    private Seconds turn(String side, Tidemark.Start start) throws IOException, InterruptedException {
+        Events events = options.payload();
+        Tidemark server = Tidemark.start(start);
+        try {
+            int epoch = 0;
+            while (epoch < 2) {
+                int unused = write(server, events, epoch++);
+                Tidemark running = server;
+                QuietStreams.await("the folds don't end", () -> running.metric(FoldLag.METRIC) == 0);
+            }
+            server = server.restartAfterKill(start);
+            double ready = ProcessFigures.cpuSeconds(server.pid());
+            int refusals = write(server, events, epoch++);
+            double written = ProcessFigures.cpuSeconds(server.pid());
+            for (int i = 0; i < LATER_WRITES; i++) {
+                refusals += write(server, events, epoch++);
+            }
+            Seconds seconds = new Seconds(ready, written - ready, ProcessFigures.cpuSeconds(server.pid()) - written, refusals);
+            System.out.println("    " + side + ": " + seconds);
+            return seconds;
+        } finally {
+            server.close();
+        }
+    }
+
+    /** Repeats the request until all streams have their event, and returns the number of repeats. */
+    private int write(Tidemark server, Events events, int epoch) throws IOException {
+        List<String> producer = List.of("Producer-Id: across", "Producer-Epoch: " + epoch, "Producer-Seq: 0");
+        byte[] request = QuietStreams.across(events, 0, options.streams(), epoch, producer);
+        for (int repeats = 0; repeats < TRIES_MAX; repeats++) {
+            try (Http http = server.connect()) {
+                if (http.send(request).status() <= 201) {
+                    return repeats;
+                }
+            } catch (SocketTimeoutException slow) {
+                System.out.println("    no response in time");
+            }
+        }
+        throw new IOException("the append was refused " + TRIES_MAX + " times");
+    }
+}
