@@ -166,6 +166,7 @@ class ClockIT {
         JsonObject keepers =
                 server.api().get("/health/ready").json().getJsonObject("checks").getJsonObject("keepers");
         assertTrue(keepers.getString("detail").contains("ahead of the clock"), keepers::encode);
+        assertTrue(keepers.getString("detail").contains("miss the new events of '"), keepers::encode);
         assertTrue(keepers.getString("detail").contains("test.clock"), keepers::encode);
         assertTrue(newestAt(PLAIN) > System.currentTimeMillis() + 25 * HOUR_MS, "ids stay ahead");
     }

@@ -295,6 +295,12 @@ class OlderServerIT extends NewerFormatContract {
 
     @Test
     @EnabledIf("lacksTerms")
+    void placesWithAPausedGroupAreRefusedAndStayAsTheyAre() throws Exception {
+        assertSampleIsRefused(PausedFormatIT.SAMPLE, "copy with groups");
+    }
+
+    @Test
+    @EnabledIf("lacksTerms")
     void aClusterWithCopiesOfItsReservationsIsRefused() throws Exception {
         Path sample = Files.createDirectory(work.resolve("sample"));
         Release.tar("-xzf", TermsFormatIT.SAMPLE, "--no-same-owner", "-C", sample);
