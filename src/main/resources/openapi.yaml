@@ -2979,6 +2979,9 @@ components:
                 description: Unix milliseconds.
                 type: integer
                 format: int64
+              runbook:
+                description: The section of the manual with the remedy, such as `docs/on-call.md#the-disk-fills`. Absent while the check is `ok`.
+                type: string
     ClusterStatus:
       type: object
       required: [name, complete, settled, format, problems, nodes, shards]

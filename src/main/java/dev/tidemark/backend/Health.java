@@ -56,6 +56,17 @@ public interface Health {
      * @param status the state now
      * @param detail a sentence; empty if there is nothing to say
      * @param sinceMs start of this state, Unix milliseconds
+     * @param runbook the section of the manual with the remedy
      */
-    record Check(String name, Status status, String detail, long sinceMs) {}
+    record Check(String name, Status status, String detail, long sinceMs, String runbook) {
+        /** A check with its usual section. */
+        public Check(String name, Status status, String detail, long sinceMs) {
+            this(name, status, detail, sinceMs, Runbook.of(name));
+        }
+
+        /** The same check with another section. */
+        public Check explainedIn(String section) {
+            return new Check(name, status, detail, sinceMs, section);
+        }
+    }
 }

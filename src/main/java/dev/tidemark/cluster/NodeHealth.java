@@ -64,7 +64,7 @@ public final class NodeHealth implements Health {
             for (Check check : backend.health().checks()) {
                 String detail = check.detail().isEmpty() ? "" : "shard " + shard + ": " + check.detail();
                 byName.computeIfAbsent(check.name(), name -> new ArrayList<>())
-                        .add(new Check(check.name(), check.status(), detail, check.sinceMs()));
+                        .add(new Check(check.name(), check.status(), detail, check.sinceMs(), check.runbook()));
             }
         });
         Map<String, Check> worst = new LinkedHashMap<>();
@@ -88,7 +88,7 @@ public final class NodeHealth implements Health {
     static Check worst(List<Check> checks) {
         Check worst = Collections.max(checks, Comparator.comparing(Check::status));
         return worst.status() == Status.FAILING && checks.stream().anyMatch(check -> check.status() != Status.FAILING)
-                ? new Check(worst.name(), Status.WARNING, worst.detail(), worst.sinceMs())
+                ? new Check(worst.name(), Status.WARNING, worst.detail(), worst.sinceMs(), worst.runbook())
                 : worst;
     }
 

@@ -119,9 +119,9 @@ final class HealthRoutes {
         JsonObject checks = new JsonObject();
         for (Check check : all) {
             worst = check.status().compareTo(worst) > 0 ? check.status() : worst;
-            checks.put(
-                    check.name(),
-                    JsonObject.of("status", check.status().text(), "detail", check.detail(), "since", check.sinceMs()));
+            JsonObject one =
+                    JsonObject.of("status", check.status().text(), "detail", check.detail(), "since", check.sinceMs());
+            checks.put(check.name(), check.status() == Status.OK ? one : one.put("runbook", check.runbook()));
         }
         JsonObject answer = JsonObject.of("status", worst.text());
         if (exchange.caller().isAdmin()) {

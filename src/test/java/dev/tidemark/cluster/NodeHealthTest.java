@@ -4,6 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import dev.tidemark.backend.Health.Check;
 import dev.tidemark.backend.Health.Status;
+import dev.tidemark.backend.Runbook;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
@@ -17,5 +18,12 @@ class NodeHealthTest {
         assertEquals(new Check("redis", Status.WARNING, BAD.detail(), 2), NodeHealth.worst(List.of(GOOD, BAD, BAD)));
         assertEquals(BAD, NodeHealth.worst(List.of(BAD, BAD)));
         assertEquals(GOOD, NodeHealth.worst(List.of(GOOD, GOOD)));
+    }
+
+    @Test
+    void aNodeNamesTheSectionOfItsWorstShard() {
+        assertEquals(
+                Runbook.CLOCK,
+                NodeHealth.worst(List.of(GOOD, BAD.explainedIn(Runbook.CLOCK))).runbook());
     }
 }

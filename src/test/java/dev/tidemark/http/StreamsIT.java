@@ -392,7 +392,11 @@ class StreamsIT {
         var failing = edge.get("/health/ready");
         assertEquals(503, failing.status());
         assertEquals(
-                new JsonObject().put("status", "failing").put("detail", "full").put("since", 7),
+                new JsonObject()
+                        .put("status", "failing")
+                        .put("detail", "full")
+                        .put("since", 7)
+                        .put("runbook", "docs/on-call.md#the-disk-fills"),
                 EdgeFixture.json(failing).getJsonObject("checks").getJsonObject("disk"));
         assertEquals(200, edge.get("/health/live").status());
         assertEquals(405, edge.ask("POST", "/health/live").status());

@@ -1,6 +1,7 @@
 package dev.tidemark.server.health;
 
 import dev.tidemark.backend.Health;
+import dev.tidemark.backend.Runbook;
 import dev.tidemark.backend.Scrape;
 import dev.tidemark.event.id.Position;
 import dev.tidemark.livelog.redis.Replicas;
@@ -230,11 +231,15 @@ public final class HealthChecks implements Health {
             return check("keepers", Status.FAILING, "the server is stopping");
         }
         if (!clock.trouble().isEmpty()) {
-            return check("keepers", Status.FAILING, "appends are refused: " + clock.trouble());
+            return check("keepers", Status.FAILING, "appends are refused: " + clock.trouble())
+                    .explainedIn(Runbook.CLOCK);
         }
-        List<String> warnings = new ArrayList<>(List.of(shard.keepers().brokeDownLately(), clock.doubt()));
-        warnings.add(shard.retentionClock().warning());
-        warnings.add(IdsAhead.warning(shard.ids(), shard.streams().view(), clock.wallMs()));
+        List<String> ofTheClock = List.of(
+                clock.doubt(),
+                shard.retentionClock().warning(),
+                IdsAhead.warning(shard.ids(), shard.streams().view(), clock.wallMs()));
+        List<String> warnings = new ArrayList<>(List.of(shard.keepers().brokeDownLately()));
+        warnings.addAll(ofTheClock);
         String refusing = shard.keepers().refusing();
         warnings.add(refusing.isEmpty() ? "" : "appends are refused: " + refusing);
         shard.streams().conflicts().stream().findFirst().ifPresent(conflict -> {
@@ -242,7 +247,8 @@ public final class HealthChecks implements Health {
             warnings.add(conflict + (more > 0 ? "; so do " + more + " more streams" : ""));
         });
         warnings.add(clockIsATests ? TestClock.what() : "");
-        return warned("keepers", warnings);
+        boolean isTheClock = refusing.isEmpty() && !String.join("", ofTheClock).isEmpty();
+        return warned("keepers", warnings).explainedIn(isTheClock ? Runbook.CLOCK : Runbook.REFUSED);
     }
 
     /** A check that passes, with its warnings; empty ones don't count. */
