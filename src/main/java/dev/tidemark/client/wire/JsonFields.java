@@ -6,7 +6,6 @@ import java.util.Arrays;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -23,8 +22,6 @@ public final class JsonFields {
         }
     }
 
-    private static final Pattern NUMBER = Pattern.compile("-?\\d{1,18}");
-
     private final Map<String, byte[]> values = new LinkedHashMap<>();
 
     private JsonFields() {}
@@ -40,7 +37,7 @@ public final class JsonFields {
         scan.expect('{');
         if (!scan.skipIf('}')) {
             do {
-                String key = new String(JsonText.decode(scan.value()), StandardCharsets.UTF_8);
+                String key = JsonText.string(json, scan.skipValue(), scan.at);
                 scan.expect(':');
                 fields.values.putIfAbsent(key, scan.value());
             } while (scan.skipIf(','));
@@ -76,7 +73,7 @@ public final class JsonFields {
     public static boolean isOneValue(byte[] json) {
         try {
             Scan scan = new Scan(json);
-            byte[] unused = scan.value();
+            int unused = scan.skipValue();
             scan.expectEnd();
             return true;
         } catch (Malformed e) {
@@ -132,7 +129,7 @@ public final class JsonFields {
             return null;
         }
         if (raw[0] == '"') {
-            return new String(JsonText.decode(raw), StandardCharsets.UTF_8);
+            return JsonText.string(raw, 0, raw.length);
         }
         String written = new String(raw, StandardCharsets.UTF_8);
         return written.equals("null") ? null : written;
@@ -146,8 +143,13 @@ public final class JsonFields {
 
     /** A member as a whole number of at most 18 digits; {@code absent} if it isn't one. */
     public long number(String key, long absent) {
-        String text = text(key);
-        return text == null || !NUMBER.matcher(text).matches() ? absent : Long.parseLong(text);
+        String text = text(key, "");
+        int first = text.startsWith("-") ? 1 : 0;
+        boolean isNumber = text.length() > first && text.length() - first <= 18;
+        for (int i = first; isNumber && i < text.length(); i++) {
+            isNumber = text.charAt(i) >= '0' && text.charAt(i) <= '9';
+        }
+        return isNumber ? Long.parseLong(text) : absent;
     }
 
     /** True if the member is {@code true}. */
@@ -193,6 +195,11 @@ public final class JsonFields {
         }
 
         byte[] value() {
+            return Arrays.copyOfRange(json, skipValue(), at);
+        }
+
+        /** Returns the value's start. */
+        int skipValue() {
             skipSpace();
             int start = at;
             int depth = 0;
@@ -219,7 +226,7 @@ public final class JsonFields {
             if (at == start || depth > 0) {
                 throw new Malformed("no value at byte " + start);
             }
-            return Arrays.copyOfRange(json, start, at);
+            return start;
         }
 
         private void skipScalar() {
@@ -229,14 +236,14 @@ public final class JsonFields {
         }
 
         private void skipString() {
-            at++;
-            while (at < json.length && json[at] != '"') {
-                at += json[at] == '\\' ? 2 : 1;
+            int end = at + 1;
+            while (end < json.length && json[end] != '"') {
+                end += json[end] == '\\' ? 2 : 1;
             }
-            if (at >= json.length) {
+            if (end >= json.length) {
                 throw new Malformed("a string has no end");
             }
-            at++;
+            at = end + 1;
         }
     }
 }

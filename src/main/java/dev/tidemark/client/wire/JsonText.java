@@ -48,6 +48,17 @@ public final class JsonText {
         return text.toString().getBytes(StandardCharsets.UTF_8);
     }
 
+    /** The text of the string token in this range, as {@link #decode} reads it. */
+    static String string(byte[] json, int from, int to) {
+        int plain = from;
+        while (plain < to && json[plain] != '\\' && json[plain] >= 0) {
+            plain++;
+        }
+        return plain == to && json[from] == '"'
+                ? new String(json, from + 1, to - from - 2, StandardCharsets.ISO_8859_1)
+                : new String(decode(Arrays.copyOfRange(json, from, to)), StandardCharsets.UTF_8);
+    }
+
     private static char unescaped(char c) {
         return switch (c) {
             case 'n' -> '\n';
