@@ -1,5 +1,6 @@
 package dev.tidemark.client;
 
+import dev.tidemark.client.wire.BytesBody;
 import dev.tidemark.client.wire.JsonFields;
 import dev.tidemark.client.wire.JsonText;
 import java.net.http.HttpRequest;
@@ -331,8 +332,7 @@ public final class Group {
     }
 
     private static HttpRequest.Builder withBody(HttpRequest.Builder request, String method, Map<String, ?> body) {
-        return request.header("Content-Type", "application/json")
-                .method(method, HttpRequest.BodyPublishers.ofString(JsonText.write(body), StandardCharsets.UTF_8));
+        return request.header("Content-Type", "application/json").method(method, BytesBody.json(body));
     }
 
     /** @param wait time for which the server may be silent on purpose */

@@ -1,7 +1,7 @@
 package dev.tidemark.client;
 
-import dev.tidemark.client.wire.SilenceTimeout;
-import dev.tidemark.client.wire.SizedResponse;
+import dev.tidemark.client.wire.Fetch;
+import dev.tidemark.client.wire.SocketHttpClient;
 import dev.tidemark.client.wire.UserInfo;
 import java.io.IOException;
 import java.io.InputStream;
@@ -28,6 +28,7 @@ import java.util.Objects;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
+import java.util.concurrent.ForkJoinTask;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
@@ -50,24 +51,35 @@ final class Http {
     final Credentials credentials;
     private final boolean ownClient;
     private final AtomicReference<HttpClient> client;
-    private final NodeSockets sockets = new NodeSockets();
+    /** The transport of small calls; null if the JDK's client makes all. */
+    private final @Nullable SocketHttpClient sockets;
 
     Http(URI base, Credentials credentials, @Nullable HttpClient client) {
-        this(base, credentials, client == null, new AtomicReference<>(client == null ? fresh() : client));
+        this(base, credentials, client == null, client == null ? fresh() : client);
     }
 
-    private Http(URI base, Credentials credentials, boolean ownClient, AtomicReference<HttpClient> client) {
+    private Http(URI base, Credentials credentials, boolean ownClient, HttpClient client) {
+        this(base, credentials, ownClient, new AtomicReference<>(client), ownClient ? socketsLike(client) : null);
+    }
+
+    private Http(
+            URI base,
+            Credentials credentials,
+            boolean ownClient,
+            AtomicReference<HttpClient> client,
+            @Nullable SocketHttpClient sockets) {
         this.base = base;
         lookedUp = hostWithUnderscore(base);
         standIn = lookedUp == null ? base : withHost(base, "localhost");
         this.credentials = credentials;
         this.ownClient = ownClient;
         this.client = client;
+        this.sockets = sockets;
     }
 
     /** Another node of the same cluster, with the same token and JDK client. */
     Http at(URI node) {
-        return new Http(node, credentials, ownClient, client);
+        return new Http(node, credentials, ownClient, client, sockets);
     }
 
     /** A copy, for this node, of a request that was made for another one. Neither has a path prefix. */
@@ -79,6 +91,13 @@ final class Http {
 
     private static HttpClient fresh() {
         return HttpClient.newBuilder().connectTimeout(CONNECT_TIMEOUT).build();
+    }
+
+    /** Null if system properties tune the JDK's client, because the sockets would ignore them. */
+    private static @Nullable SocketHttpClient socketsLike(HttpClient client) {
+        boolean isTuned = System.getProperties().stringPropertyNames().stream()
+                .anyMatch(name -> name.startsWith("jdk.httpclient.") || name.startsWith("jdk.internal.httpclient."));
+        return isTuned ? null : new SocketHttpClient(CONNECT_TIMEOUT, client.sslContext(), headers -> {});
     }
 
     /** The JDK client in use now. */
@@ -180,12 +199,12 @@ final class Http {
      * @throws TidemarkException if no answer comes, or the answer isn't a success
      */
     HttpResponse<byte[]> call(HttpRequest.Builder request, Duration within) {
-        return succeeded(send(request, within, WholeBody.handler(within), credentials.isRenewable()));
+        return succeeded(send(token -> sendSmall(request, token, within), credentials.isRenewable()));
     }
 
     /** The same as {@link #call}, but a refused token fails. So this thread never waits for the user's supplier. */
     HttpResponse<byte[]> callWithoutRenewal(HttpRequest.Builder request, Duration within) {
-        return succeeded(send(request, within, WholeBody.handler(within), false));
+        return succeeded(send(token -> sendSmall(request, token, within), false));
     }
 
     private HttpResponse<byte[]> succeeded(HttpResponse<byte[]> response) {
@@ -195,32 +214,20 @@ final class Http {
         return response;
     }
 
-    Fetch newFetch() {
-        return new Fetch(sockets);
+    /** Sends a GET if that takes no wait. Null if nothing was sent. */
+    @Nullable
+    Fetch tryToBegin(HttpRequest.Builder request) {
+        Fetch fetch =
+                sockets == null || lookedUp != null ? null : sockets.fetch(withToken(request, credentials.current()));
+        return fetch != null && fetch.isDirect() && fetch.begin() ? fetch : null;
     }
 
-    /** Sends a GET if that takes no wait. False if nothing was sent. */
-    boolean tryToBegin(Fetch fetch, HttpRequest.Builder request) {
-        return ownClient && fetch.begin(withToken(request, credentials.current()));
-    }
-
-    /** The body of a GET that may have begun, as {@link #call} gives it. */
-    byte[] finish(Fetch fetch, HttpRequest.Builder request, Duration within) {
-        SizedResponse answer;
-        try {
-            answer = ownClient
-                    ? fetch.finish(addressed(request, credentials.current()), System.nanoTime() + within.toNanos())
-                    : null;
-        } catch (IOException e) {
-            throw lost(e);
-        }
-        if (answer == null || (answer.status() == 401 && credentials.isRenewable())) {
-            return call(request, within).body();
-        }
-        if (answer.status() / 100 != 2) {
-            throw TidemarkException.ofAnswer(answer.status(), 0, answer.body());
-        }
-        return answer.body();
+    /** The same as {@link #call}, for a GET that may have begun. */
+    HttpResponse<byte[]> finish(@Nullable Fetch begun, HttpRequest.Builder request, Duration within) {
+        HttpResponse<byte[]> response = begun == null ? null : send(token -> begun.finish(within), false);
+        return response == null || (response.statusCode() == 401 && credentials.isRenewable())
+                ? call(request, within)
+                : succeeded(response);
     }
 
     /**
@@ -234,7 +241,8 @@ final class Http {
     /** The same as {@link #open}, with the answer's head. */
     HttpResponse<InputStream> begin(
             HttpRequest.Builder request, Duration headWithin, HttpResponse.BodyHandler<InputStream> handler) {
-        HttpResponse<InputStream> response = send(request, headWithin, handler, credentials.isRenewable());
+        HttpResponse<InputStream> response =
+                send(token -> sendOnce(request, token, headWithin, handler), credentials.isRenewable());
         if (response.statusCode() / 100 == 2) {
             return response;
         }
@@ -300,12 +308,15 @@ final class Http {
         return seconds.matches("\\d{1,6}") ? Long.parseLong(seconds) * 1_000 : 0;
     }
 
+    private interface Exchange<T> {
+        HttpResponse<T> with(@Nullable String token) throws IOException, InterruptedException;
+    }
+
     /** Sends a request, and once more if its token is refused and can be renewed. */
-    private <T> HttpResponse<T> send(
-            HttpRequest.Builder request, Duration headWithin, HttpResponse.BodyHandler<T> handler, boolean renews) {
+    private <T> HttpResponse<T> send(Exchange<T> exchange, boolean renews) {
         try {
             String token = credentials.current();
-            HttpResponse<T> response = sendOnce(request, token, headWithin, handler);
+            HttpResponse<T> response = exchange.with(token);
             if (response.statusCode() != 401 || !renews) {
                 return response;
             }
@@ -313,12 +324,22 @@ final class Http {
                 unread.close();
             }
             credentials.renew(token);
-            return sendOnce(request, credentials.current(), headWithin, handler);
+            return exchange.with(credentials.current());
         } catch (IOException e) {
             throw lost(e);
         } catch (InterruptedException e) {
             throw interrupted(e);
         }
+    }
+
+    /** Proxies are left to the JDK's client. So are the threads of a fork-join pool, which it replaces while they wait. */
+    private HttpResponse<byte[]> sendSmall(HttpRequest.Builder request, @Nullable String token, Duration within)
+            throws IOException, InterruptedException {
+        Fetch fetch =
+                sockets == null || ForkJoinTask.inForkJoinPool() ? null : sockets.fetch(addressed(request, token));
+        return fetch != null && fetch.isDirect()
+                ? fetch.finish(within)
+                : sendOnce(request, token, within, WholeBody.handler(within));
     }
 
     /** Leaves the time limit to the client where that spares the body. This is cheaper: see {@link Nodes#SENDERS}. */
@@ -329,7 +350,7 @@ final class Http {
             HttpResponse.BodyHandler<T> handler)
             throws IOException, InterruptedException {
         HttpClient with = client();
-        return with instanceof SilenceTimeout || (ownClient && !HeadWait.JDK_LIMITS_THE_BODY)
+        return with instanceof SocketHttpClient || (ownClient && !HeadWait.JDK_LIMITS_THE_BODY)
                 ? with.send(addressed(request.timeout(headWithin), token), handler)
                 : HeadWait.send(with, addressed(request, token), handler, headWithin);
     }

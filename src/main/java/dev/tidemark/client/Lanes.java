@@ -1,6 +1,7 @@
 package dev.tidemark.client;
 
 import dev.tidemark.client.TidemarkException.Stored;
+import dev.tidemark.client.wire.BytesBody;
 import dev.tidemark.client.wire.JsonFields;
 import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
@@ -90,9 +91,9 @@ final class Lanes {
     private volatile boolean announced;
     private volatile long refusedUntilNs;
 
-    // guarded by this
+    // written under this lock
     private final Set<Part> waiting = new LinkedHashSet<>();
-    private int running;
+    private final AtomicInteger running = new AtomicInteger();
 
     Lanes(Http http, Time time, Duration answerWithin, boolean enabled) {
         this.http = http;
@@ -122,17 +123,28 @@ final class Lanes {
     }
 
     /** True if an append that begins now should share. */
-    synchronized boolean wantParts() {
-        return (running > 0 || onOwnRoutes.get() >= OWN_ROUTES_MAX) && areOpen();
+    boolean wantParts() {
+        return (running.get() > 0 || onOwnRoutes.get() >= OWN_ROUTES_MAX) && areOpen();
     }
 
-    synchronized Part add(Part part) {
-        waiting.add(part);
-        if (running < (waiting.size() < CROWD ? EAGER_LANES : LANES)) {
-            Nodes.SENDERS.execute(this::run);
-            running++;
+    Part add(Part part) {
+        // Outside of the lock: the thread that wakes often takes this one's processor, and all callers would queue up.
+        if (opensLane(part)) {
+            try {
+                Nodes.SENDERS.execute(this::run);
+            } catch (OutOfMemoryError noThread) {
+                running.decrementAndGet();
+                throw noThread;
+            }
         }
         return part;
+    }
+
+    private synchronized boolean opensLane(Part part) {
+        waiting.add(part);
+        boolean opens = running.get() < (waiting.size() < CROWD ? EAGER_LANES : LANES);
+        running.addAndGet(opens ? 1 : 0);
+        return opens;
     }
 
     /** True if the part was never sent. */
@@ -193,7 +205,7 @@ final class Lanes {
                 all.remove();
             }
         }
-        running -= parts.isEmpty() ? 1 : 0;
+        running.addAndGet(parts.isEmpty() ? -1 : 0);
         return parts;
     }
 
@@ -232,7 +244,7 @@ final class Lanes {
         Map<String, String> lifetimes = parts.get(0).lifetimes;
         return http.request(ids ? Http.with(lifetimes, "ids", "true") : lifetimes, "events")
                 .header("Content-Type", "application/vnd.tidemark.parts")
-                .POST(HttpRequest.BodyPublishers.ofByteArray(body.array()));
+                .POST(new BytesBody(body.array()));
     }
 
     private static Outcome outcome(JsonFields fields) {

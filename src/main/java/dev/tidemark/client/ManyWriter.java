@@ -1,5 +1,6 @@
 package dev.tidemark.client;
 
+import dev.tidemark.client.wire.BytesBody;
 import java.net.http.HttpRequest;
 import java.util.List;
 import java.util.Map;
@@ -37,9 +38,8 @@ final class ManyWriter {
                     .header("Producer-Id", id)
                     .header("Producer-Epoch", Long.toString(epoch++))
                     .header("Producer-Seq", "0");
-            var unused = tries.append(within ->
-                    parts.tryOpen(body -> http.call(request.POST(HttpRequest.BodyPublishers.ofByteArray(body)), within)
-                            .body()));
+            var unused = tries.append(within -> parts.tryOpen(
+                    body -> http.call(request.POST(new BytesBody(body)), within).body()));
         } catch (TidemarkException last) {
             throw parts.failure(last);
         } finally {

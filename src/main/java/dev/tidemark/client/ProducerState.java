@@ -1,6 +1,7 @@
 package dev.tidemark.client;
 
 import dev.tidemark.client.TidemarkException.Stored;
+import dev.tidemark.client.wire.BytesBody;
 import dev.tidemark.client.wire.JsonText;
 import java.net.http.HttpRequest;
 import java.nio.charset.StandardCharsets;
@@ -35,6 +36,9 @@ final class ProducerState {
     private final String head;
     /** For each thread, its last call if that shared an append and has no known outcome. Also used outside of the turn. */
     private final Map<Thread, AppendCall> unsettled = Collections.synchronizedMap(new WeakHashMap<>(2));
+
+    /** Spares each caller the lock of {@link #unsettled} until a first one has failed. */
+    private volatile boolean hadUnsettled;
 
     Consumer<String> warn =
             message -> System.getLogger(Producer.class.getName()).log(System.Logger.Level.WARNING, message);
@@ -187,7 +191,7 @@ final class ProducerState {
                 .header("Content-Type", batch.first.contentType)
                 .header("Producer-Epoch", Long.toString(epoch))
                 .header("Producer-Seq", Long.toString(seq))
-                .POST(HttpRequest.BodyPublishers.ofByteArray(batch.body()));
+                .POST(new BytesBody(batch.body()));
         return generation.send(batch.first.expect, expect -> way.send(expect.on(request), within));
     }
 
@@ -224,13 +228,16 @@ final class ProducerState {
     TidemarkException toldToCaller(AppendCall call, TidemarkException failure) {
         forgetCaller();
         if (failure.stored() == Stored.UNKNOWN && !failure.type().equals(TidemarkException.RECREATED)) {
+            hadUnsettled = true;
             unsettled.put(Thread.currentThread(), call);
         }
         return failure;
     }
 
     void forgetCaller() {
-        unsettled.remove(Thread.currentThread());
+        if (hadUnsettled) {
+            unsettled.remove(Thread.currentThread());
+        }
     }
 
     boolean inDoubt() {

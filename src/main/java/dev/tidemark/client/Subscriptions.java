@@ -1,8 +1,8 @@
 package dev.tidemark.client;
 
 import dev.tidemark.client.wire.Backoff;
+import dev.tidemark.client.wire.BytesBody;
 import dev.tidemark.client.wire.JsonFields;
-import dev.tidemark.client.wire.JsonText;
 import dev.tidemark.client.wire.ServerSentEvents;
 import java.net.http.HttpRequest;
 import java.text.Normalizer;
@@ -179,7 +179,7 @@ public final class Subscriptions implements AutoCloseable {
         HttpRequest.Builder request = http.request(
                         Map.of("heartbeat", Integer.toString(keenest.heartbeatSeconds)), "subscribe")
                 .header("Content-Type", "application/json")
-                .POST(HttpRequest.BodyPublishers.ofString(JsonText.write(Map.of("streams", streams))));
+                .POST(BytesBody.json(Map.of("streams", streams)));
         CompletableFuture<Void> over = new CompletableFuture<>();
         cutWhenOutdated(over, System.nanoTime());
         try {

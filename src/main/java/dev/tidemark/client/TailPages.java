@@ -1,7 +1,7 @@
 package dev.tidemark.client;
 
+import dev.tidemark.client.wire.BytesBody;
 import dev.tidemark.client.wire.JsonFields;
-import dev.tidemark.client.wire.JsonText;
 import java.net.http.HttpRequest;
 import java.time.Duration;
 import java.util.Collection;
@@ -63,7 +63,7 @@ final class TailPages {
                 .forEach(name -> known.put(name, Objects.requireNonNull(cursors.get(name))));
         return http.request(query, "tails")
                 .header("Content-Type", "application/json")
-                .POST(HttpRequest.BodyPublishers.ofString(JsonText.write(Map.of("streams", names, "cursors", known))));
+                .POST(BytesBody.json(Map.of("streams", names, "cursors", known)));
     }
 
     private JsonFields page(HttpRequest.Builder request, Duration within) {

@@ -1,9 +1,10 @@
 package dev.tidemark.client;
 
+import dev.tidemark.client.wire.Fetch;
 import dev.tidemark.client.wire.Ids;
 import dev.tidemark.client.wire.JsonFields;
-import dev.tidemark.client.wire.SizedResponse;
 import java.net.http.HttpRequest;
+import java.net.http.HttpResponse;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -11,6 +12,7 @@ import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.Future;
@@ -75,7 +77,10 @@ final class TailPhases {
         final Question question;
         final Http node;
         final HttpRequest.Builder request;
-        final Fetch fetch;
+
+        /** Null unless the caller's thread has sent the request. */
+        @Nullable
+        Fetch fetch;
 
         @Nullable
         Future<?> thread;
@@ -84,7 +89,6 @@ final class TailPhases {
             this.question = question;
             this.node = node;
             request = node.request(question.query, "streams", stream, "tail");
-            fetch = node.newFetch();
         }
 
         /** Waits for the answer on another thread. */
@@ -92,7 +96,8 @@ final class TailPhases {
             // The phase ends first, so that silence isn't taken for a failure.
             Duration within = Duration.ofNanos(Math.max(0, untilNs - nodes.time.nowNs()) + ns(LATE_MS));
             String generation = layout.generation();
-            thread = Nodes.aside(() -> replies.add(reply(() -> node.finish(fetch, request, within), generation)));
+            thread = Nodes.aside(() ->
+                    replies.add(reply(() -> node.finish(fetch, request, within).body(), generation)));
         }
 
         Reply reply(Supplier<byte[]> body, String generation) {
@@ -104,7 +109,9 @@ final class TailPhases {
         }
 
         void end() {
-            fetch.abandon();
+            if (fetch != null) {
+                fetch.abandon();
+            }
             if (thread != null && (question.answered == null || question.sent.size() > 1)) {
                 thread.cancel(true);
             }
@@ -254,7 +261,8 @@ final class TailPhases {
         List<Sent> begun = new ArrayList<>();
         for (Question question : questions) {
             Sent sent = sent(question, question.owner);
-            if (sent.node.tryToBegin(sent.fetch, sent.request)) {
+            sent.fetch = sent.node.tryToBegin(sent.request);
+            if (sent.fetch != null) {
                 begun.add(sent);
             } else {
                 sent.aside(untilNs, replies);
@@ -262,8 +270,8 @@ final class TailPhases {
         }
         long promptNs = System.nanoTime() + ns(PROMPT_MS);
         for (Sent sent : begun) {
-            SizedResponse response = sent.fetch.poll(promptNs);
-            if (response != null && response.status() == 200) {
+            HttpResponse<byte[]> response = Objects.requireNonNull(sent.fetch).poll(promptNs);
+            if (response != null && response.statusCode() == 200) {
                 replies.add(sent.reply(response::body, layout.generation()));
             } else {
                 sent.aside(untilNs, replies);

@@ -1,7 +1,7 @@
 package dev.tidemark.client;
 
+import dev.tidemark.client.wire.BytesBody;
 import dev.tidemark.client.wire.JsonFields;
-import dev.tidemark.client.wire.JsonText;
 import dev.tidemark.client.wire.UserInfo;
 import java.io.InputStream;
 import java.net.URI;
@@ -9,7 +9,6 @@ import java.net.URISyntaxException;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
-import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.Collection;
@@ -128,7 +127,10 @@ public final class TidemarkClient implements AutoCloseable {
             return this;
         }
 
-        /** Sets the JDK client to use, for example one with its own trust store or proxy. */
+        /**
+         * Sets the JDK client for all requests, for example one with its own trust store or proxy. Without one, small calls such as appends,
+         * tails and takes use blocking sockets on the caller's thread, which is faster.
+         */
         public Builder httpClient(HttpClient httpClient) {
             this.httpClient = httpClient;
             return this;
@@ -513,10 +515,10 @@ public final class TidemarkClient implements AutoCloseable {
     }
 
     private HttpResponse<byte[]> put(String stream, Map<String, ?> settings) {
-        String json = JsonText.write(settings);
+        BytesBody json = BytesBody.json(settings);
         HttpRequest.Builder request = http.request(Map.of(), "streams", stream)
                 .header("Content-Type", "application/json")
-                .PUT(HttpRequest.BodyPublishers.ofString(json, StandardCharsets.UTF_8));
+                .PUT(json);
         return call(request);
     }
 

@@ -135,15 +135,21 @@ class SharedCallsIT {
         return request;
     }
 
-    /** Begins a call on a thread of its own, and returns when it waits. */
-    private static <T> Caller<T> waiting(Callable<T> call) {
+    /** Begins a call on a thread of its own. */
+    private static <T> Caller<T> begun(Callable<T> call) {
         FutureTask<T> result = new FutureTask<>(call);
         Thread thread = new Thread(result);
         thread.start();
+        return new Caller<>(thread, result);
+    }
+
+    /** The same, and returns when the call waits for another one. A thread that waits on its own socket stays runnable. */
+    private static <T> Caller<T> waiting(Callable<T> call) {
+        Caller<T> caller = begun(call);
         Waiting.await()
                 .until(() ->
-                        Set.of(Thread.State.WAITING, Thread.State.TIMED_WAITING).contains(thread.getState()));
-        return new Caller<>(thread, result);
+                        Set.of(Thread.State.WAITING, Thread.State.TIMED_WAITING).contains(caller.thread.getState()));
+        return caller;
     }
 
     private static TidemarkException failure(CompletableFuture<?> sent) {
@@ -248,7 +254,7 @@ class SharedCallsIT {
     @Test
     void aWarningMayAppendThroughItsOwnProducer() throws Exception {
         producer.expireAfter(Duration.ofDays(1)).onWarning(warning -> producer.append(event(1)));
-        Caller<Appended> warned = waiting(() -> producer.append(event(0)));
+        Caller<Appended> warned = begun(() -> producer.append(event(0)));
         next().respond(201, acknowledgement(List.of(Ids.text(0))).put("hint", "expire_after"));
         next("1: 1").store();
         assertEquals(appended(0), warned.get());

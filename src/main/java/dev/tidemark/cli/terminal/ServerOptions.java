@@ -2,6 +2,7 @@ package dev.tidemark.cli.terminal;
 
 import dev.tidemark.client.TidemarkClient;
 import dev.tidemark.client.TidemarkException;
+import dev.tidemark.client.wire.SocketHttpClient;
 import dev.tidemark.client.wire.UserInfo;
 import dev.tidemark.event.id.Problem;
 import java.net.URLDecoder;
@@ -68,8 +69,9 @@ public final class ServerOptions {
 
     /** The same as {@link #ask(Function)}, and reports the server's hints in the header {@code Tidemark-Hint}. */
     public <T> T askWithHints(Consumer<String> hints, Function<TidemarkClient, T> talk) {
-        HeaderWatch watch = new HeaderWatch(
-                new LeanHttpClient(CONNECT_WITHIN),
+        SocketHttpClient watch = new SocketHttpClient(
+                CONNECT_WITHIN,
+                null,
                 headers -> headers.firstValue("Tidemark-Hint")
                         .map(hint -> URLDecoder.decode(hint.replace("+", "%2B"), StandardCharsets.UTF_8))
                         .ifPresent(hints));
@@ -92,7 +94,9 @@ public final class ServerOptions {
     public TidemarkClient.Builder builder() {
         TidemarkClient.Builder builder;
         try {
-            builder = TidemarkClient.builder(url).direct(!onlyUrl).httpClient(new LeanHttpClient(CONNECT_WITHIN));
+            builder = TidemarkClient.builder(url)
+                    .direct(!onlyUrl)
+                    .httpClient(new SocketHttpClient(CONNECT_WITHIN, null, headers -> {}));
         } catch (IllegalArgumentException e) {
             throw CommandFailure.usage(
                     "--url: '" + Problem.quote(UserInfo.hidden(url)) + "' isn't a URL such as http://127.0.0.1:8440");

@@ -1,4 +1,4 @@
-/** Reads answers and spaces out tries, for the client and the command line. Not a public API: both may change it at any time. */
+/** Sends requests, reads responses and spaces out tries, for the client and the command line. Not a public API: both may change it at any time. */
 @NullMarked
 package dev.tidemark.client.wire;
 

@@ -1,4 +1,4 @@
-package dev.tidemark.client;
+package dev.tidemark.client.wire;
 
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static org.junit.jupiter.api.Assertions.assertEquals;
@@ -8,17 +8,24 @@ import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import dev.tidemark.client.wire.SizedResponse;
 import dev.tidemark.support.SelfSigned;
 import dev.tidemark.support.Waiting;
 import java.io.IOException;
+import java.io.InputStream;
 import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.net.ProxySelector;
 import java.net.ServerSocket;
 import java.net.Socket;
 import java.net.URI;
 import java.net.http.HttpRequest;
+import java.net.http.HttpResponse;
+import java.net.http.HttpTimeoutException;
 import java.nio.file.Path;
 import java.security.KeyStore;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
@@ -38,7 +45,7 @@ import org.junit.jupiter.api.io.TempDir;
 class FetchTest {
     private static final String HEAD = "HTTP/1.1 200 OK\r\nContent-Length: 2\r\n\r\n";
 
-    private final NodeSockets sockets = new NodeSockets();
+    private SocketHttpClient sockets = client(Duration.ofDays(1));
     private final ExecutorService aside = Executors.newCachedThreadPool();
     private ServerSocket node = new ServerSocket(0, 5, InetAddress.getByName("127.0.0.1"));
     private String origin = "http://127.0.0.1";
@@ -51,6 +58,10 @@ class FetchTest {
         node.close();
     }
 
+    private static SocketHttpClient client(Duration idle) {
+        return new SocketHttpClient(Waiting.DEADLINE, idle, null, headers -> {});
+    }
+
     private HttpRequest request() {
         return HttpRequest.newBuilder(URI.create(origin + ":" + node.getLocalPort() + "/v1/a%2Fb?n=1"))
                 .header("Authorization", "Bearer t")
@@ -61,8 +72,8 @@ class FetchTest {
         return System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(ms);
     }
 
-    private Future<SizedResponse> finish(Fetch fetch) {
-        return aside.submit(() -> fetch.finish(request(), in(30_000)));
+    private Future<HttpResponse<byte[]>> finish(Fetch fetch) {
+        return aside.submit(() -> fetch.finish(Waiting.DEADLINE));
     }
 
     /** Reads a request, and writes some text. Gives the request. */
@@ -77,18 +88,19 @@ class FetchTest {
         return request.toString();
     }
 
-    private static String body(SizedResponse response) {
+    private static String body(HttpResponse<byte[]> response) {
         return new String(response.body(), ISO_8859_1);
     }
 
     private Socket openedByAFirstRequest() throws Exception {
-        Fetch first = new Fetch(sockets);
-        assertFalse(first.begin(request()));
-        Future<SizedResponse> response = finish(first);
+        Fetch first = sockets.fetch(request());
+        assertFalse(first.begin());
+        Future<HttpResponse<byte[]>> response = finish(first);
         Socket client = node.accept();
         assertEquals(
                 "GET /v1/a%2Fb?n=1 HTTP/1.1\r\nHost: 127.0.0.1:" + node.getLocalPort()
-                        + "\r\nAccept: application/json\r\nAuthorization: Bearer t\r\n\r\n",
+                        + "\r\nUser-Agent: Java-http-client/" + System.getProperty("java.version")
+                        + "\r\nAuthorization: Bearer t\r\n\r\n",
                 respond(client, HEAD + "ab"));
         assertEquals("ab", body(response.get()));
         return client;
@@ -97,11 +109,11 @@ class FetchTest {
     @Test
     void anotherThreadFinishesAResponseThatStallsHalfway() throws Exception {
         try (Socket client = openedByAFirstRequest()) {
-            Fetch fetch = new Fetch(sockets);
-            assertTrue(fetch.begin(request()));
+            Fetch fetch = sockets.fetch(request());
+            assertTrue(fetch.begin());
             respond(client, HEAD + "c");
             assertNull(fetch.poll(in(20)));
-            Future<SizedResponse> response = finish(fetch);
+            Future<HttpResponse<byte[]>> response = finish(fetch);
             client.getOutputStream().write('d');
             assertEquals("cd", body(response.get()));
         }
@@ -110,10 +122,9 @@ class FetchTest {
     @Test
     void aRequestIsSentAgainIfTheNodeHasClosedTheUnusedConnection() throws Exception {
         openedByAFirstRequest().close();
-        Fetch fetch = new Fetch(sockets);
-        fetch.begin(request());
-        assertNull(fetch.poll(in(5_000)));
-        Future<SizedResponse> response = finish(fetch);
+        Fetch fetch = sockets.fetch(request());
+        assertTrue(!fetch.begin() || fetch.poll(in(5_000)) == null);
+        Future<HttpResponse<byte[]>> response = finish(fetch);
         try (Socket client = node.accept()) {
             respond(client, HEAD + "ef");
             assertEquals("ef", body(response.get()));
@@ -123,31 +134,124 @@ class FetchTest {
     @Test
     void theLateResponseToAnAbandonedRequestReachesNoOther() throws Exception {
         try (Socket client = openedByAFirstRequest()) {
-            Fetch fetch = new Fetch(sockets);
-            assertTrue(fetch.begin(request()));
+            Fetch fetch = sockets.fetch(request());
+            assertTrue(fetch.begin());
             respond(client, "");
-            Future<SizedResponse> response = finish(fetch);
+            Future<HttpResponse<byte[]>> response = finish(fetch);
             fetch.abandon();
             assertInstanceOf(
                     IOException.class,
                     assertThrows(ExecutionException.class, response::get).getCause());
             assertEquals(-1, client.getInputStream().read());
-            assertFalse(new Fetch(sockets).begin(request()));
+            assertFalse(sockets.fetch(request()).begin());
         }
     }
 
     @Test
-    void aNodeThatRespondsInChunksIsLeftToTheJdk() throws Exception {
-        Future<SizedResponse> response = finish(new Fetch(sockets));
+    void aNodeMayRespondInChunks() throws Exception {
+        Future<HttpResponse<byte[]>> response = finish(sockets.fetch(request()));
         try (Socket client = node.accept()) {
-            respond(client, "HTTP/1.1 200 OK\r\nTransfer-Encoding: chunked\r\n\r\n");
-            assertNull(response.get());
+            respond(client, "HTTP/1.1 200 OK\r\nTransfer-Encoding: chunked\r\n\r\n1\r\na\r\n1\r\nb\r\n0\r\n\r\n");
+            assertEquals("ab", body(response.get()));
+            assertTrue(sockets.fetch(request()).begin());
         }
-        assertNull(new Fetch(sockets).finish(request(), in(1)));
+    }
+
+    @Test
+    void aResponseThatWasPolledLeavesItsConnectionToTheNextRequest() throws Exception {
+        try (Socket client = openedByAFirstRequest()) {
+            Fetch first = sockets.fetch(request());
+            assertTrue(first.begin());
+            respond(client, HEAD + "cd");
+            assertEquals("cd", body(first.poll(in(Waiting.DEADLINE_MS))));
+            Fetch second = sockets.fetch(request());
+            assertTrue(second.begin());
+            assertEquals("cd", body(first.finish(Duration.ZERO)));
+            first.abandon();
+            respond(client, HEAD + "ef");
+            assertEquals("ef", body(finish(second).get()));
+        }
+    }
+
+    @Test
+    void aGetIsSentAgainIfTheNodeClosesAsItComes() throws Exception {
+        Future<HttpResponse<byte[]>> response;
+        try (Socket client = openedByAFirstRequest()) {
+            response = finish(sockets.fetch(request()));
+            respond(client, "");
+        }
+        try (Socket client = node.accept()) {
+            respond(client, HEAD + "ef");
+            assertEquals("ef", body(response.get()));
+        }
+    }
+
+    @Test
+    void allClientsTogetherKeepOnlySoManyUnusedConnections() throws Exception {
+        List<Socket> clients = new ArrayList<>();
+        try {
+            while (clients.size() <= Connection.IDLE_MAX) {
+                sockets = client(Duration.ofDays(1));
+                clients.add(openedByAFirstRequest());
+            }
+            assertEquals(-1, clients.get(0).getInputStream().read());
+        } finally {
+            for (Socket client : clients) {
+                client.close();
+            }
+        }
+    }
+
+    @Test
+    void aCommandReadsABodyAsItArrivesAndMayLeaveIt() throws Exception {
+        var response = sockets.sendAsync(request(), HttpResponse.BodyHandlers.ofInputStream());
+        try (Socket client = node.accept()) {
+            respond(client, HEAD + "a");
+            try (InputStream body = response.get().body()) {
+                assertEquals('a', body.read());
+            }
+            assertEquals(-1, client.getInputStream().read());
+        }
+    }
+
+    @Test
+    void aBodyThatStandsStillEndsItsConnection() throws Exception {
+        try (Socket client = openedByAFirstRequest()) {
+            Fetch fetch = sockets.fetch(request());
+            assertTrue(fetch.begin());
+            respond(client, HEAD);
+            fetch.awaitHead(Waiting.DEADLINE.toNanos(), true);
+            assertThrows(HttpTimeoutException.class, () -> fetch.next(1));
+            assertEquals(-1, client.getInputStream().read());
+        }
+    }
+
+    @Test
+    void aCommandUsesTheSystemsProxy() throws Exception {
+        ProxySelector before = ProxySelector.getDefault();
+        ProxySelector.setDefault(ProxySelector.of(new InetSocketAddress("127.0.0.1", node.getLocalPort())));
+        sockets = client(Duration.ofDays(1));
+        ProxySelector.setDefault(before);
+        String server = "localhost:" + node.getLocalPort();
+
+        origin = "http://localhost";
+        Future<HttpResponse<byte[]>> response = finish(sockets.fetch(request()));
+        try (Socket client = node.accept()) {
+            assertTrue(respond(client, HEAD + "ab").startsWith("GET http://" + server + "/v1/a%2Fb?n=1 HTTP/1.1\r\n"));
+            assertEquals("ab", body(response.get()));
+        }
+        origin = "https://localhost";
+        response = finish(sockets.fetch(request()));
+        try (Socket client = node.accept()) {
+            assertTrue(respond(client, "HTTP/1.1 200 OK\r\n\r\n").startsWith("CONNECT " + server + " HTTP/1.1\r\n"));
+            assertEquals(22, client.getInputStream().read(), "a TLS handshake begins");
+        }
+        assertThrows(ExecutionException.class, response::get);
     }
 
     @Test
     void anUnusedConnectionIsClosed() throws Exception {
+        sockets = client(Duration.ofMillis(50));
         try (Socket client = openedByAFirstRequest()) {
             client.setSoTimeout(Waiting.DEADLINE_MS);
             assertEquals(-1, client.getInputStream().read());
@@ -170,7 +274,7 @@ class FetchTest {
         SSLContext.setDefault(tls);
         try {
             origin = "https://localhost";
-            Future<SizedResponse> refused = finish(new Fetch(sockets));
+            Future<HttpResponse<byte[]>> refused = finish(sockets.fetch(request()));
             try (Socket client = node.accept()) {
                 assertThrows(IOException.class, () -> respond(client, HEAD + "no"));
             }

@@ -1,0 +1,222 @@
+package dev.tidemark.client.wire;
+
+import java.io.IOException;
+import java.net.ConnectException;
+import java.net.InetSocketAddress;
+import java.net.Proxy;
+import java.net.Socket;
+import java.nio.ByteBuffer;
+import java.nio.channels.SocketChannel;
+import java.security.NoSuchAlgorithmException;
+import java.util.ArrayDeque;
+import java.util.Deque;
+import java.util.Iterator;
+import java.util.List;
+import java.util.concurrent.Future;
+import java.util.concurrent.ScheduledThreadPoolExecutor;
+import java.util.concurrent.TimeUnit;
+import javax.net.ssl.SNIHostName;
+import javax.net.ssl.SSLContext;
+import javax.net.ssl.SSLParameters;
+import javax.net.ssl.SSLSocket;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A blocking connection, and the pool of idle ones. An interrupt ends each wait, because the socket is a channel's. A timer closes the socket
+ * at its time limit, so that the limit also covers writes. One thread at a time, but for {@link #close}.
+ */
+final class Connection {
+    /** For all clients together, so that a program that makes many clients keeps few sockets. */
+    static final int IDLE_MAX = 256;
+
+    static final long NO_LIMIT_NS = Long.MAX_VALUE / 4;
+
+    /** Requests with equal routes may use the same connection. */
+    record Route(SocketHttpClient client, boolean tls, String host, int port, Proxy proxy) {
+        /** True if the connection ends at a proxy that reads the requests. */
+        boolean isForwarded() {
+            return !tls && proxy.type() == Proxy.Type.HTTP;
+        }
+
+        // The generated methods would add to the start of each command.
+        boolean isSame(Route other) {
+            return client.equals(other.client)
+                    && tls == other.tls
+                    && port == other.port
+                    && host.equals(other.host)
+                    && proxy.equals(other.proxy);
+        }
+    }
+
+    /** The last one used comes first. Guarded by itself. */
+    private static final Deque<Connection> IDLE = new ArrayDeque<>();
+
+    private static final ScheduledThreadPoolExecutor TIMER =
+            new ScheduledThreadPoolExecutor(1, task -> SocketHttpClient.daemon(task, "tidemark-timer"));
+
+    static {
+        TIMER.setRemoveOnCancelPolicy(true);
+        TIMER.setKeepAliveTime(10, TimeUnit.SECONDS);
+        TIMER.allowCoreThreadTimeOut(true);
+    }
+
+    private final Route route;
+    private final Socket plain;
+
+    /** The same socket, or TLS over that. */
+    Socket socket;
+
+    // guarded by this
+    private long dueNs;
+    private long alarmNs;
+    private @Nullable Future<?> alarm;
+    private boolean isOverdue;
+
+    Connection(Route route) throws IOException {
+        this.route = route;
+        boolean tunnels = route.proxy.type() != Proxy.Type.DIRECT && !route.isForwarded();
+        plain = tunnels ? new Socket(route.proxy) : SocketChannel.open().socket();
+        socket = plain;
+    }
+
+    void open() throws IOException {
+        try {
+            // The timer comes first, but can't end a tunnel's wait for its proxy.
+            plain.connect(peer(), (int) route.client.connectWithin.toMillis() * 2);
+            plain.setTcpNoDelay(true);
+        } catch (IOException e) {
+            throw (IOException) new ConnectException(e.getMessage()).initCause(e);
+        }
+        if (route.tls) {
+            String name = route.host.replaceAll("[\\[\\]]|\\.$", "");
+            SSLSocket secure = (SSLSocket) context().getSocketFactory().createSocket(plain, name, route.port, true);
+            SSLParameters checks = secure.getSSLParameters();
+            checks.setEndpointIdentificationAlgorithm("HTTPS");
+            if (!name.matches("[\\d.]+|.*:.*")) {
+                // A socket by itself leaves out a name without a dot.
+                checks.setServerNames(List.of(new SNIHostName(name)));
+            }
+            secure.setSSLParameters(checks);
+            secure.startHandshake();
+            socket = secure;
+        }
+    }
+
+    private InetSocketAddress peer() {
+        if (route.isForwarded() && route.proxy.address() instanceof InetSocketAddress proxy) {
+            return new InetSocketAddress(proxy.getHostString(), proxy.getPort());
+        }
+        return plain.getChannel() == null
+                ? InetSocketAddress.createUnresolved(route.host, route.port)
+                : new InetSocketAddress(route.host, route.port);
+    }
+
+    private SSLContext context() throws IOException {
+        try {
+            return route.client.tls == null ? SSLContext.getDefault() : route.client.tls;
+        } catch (NoSuchAlgorithmException e) {
+            throw new IOException(e);
+        }
+    }
+
+    /** Replaces the time limit. A later limit leaves the timer alone, so most requests wake no other thread. */
+    synchronized void closeIn(long ns) {
+        dueNs = System.nanoTime() + Math.min(ns, NO_LIMIT_NS);
+        if ((alarm == null || dueNs - alarmNs < 0) && !plain.isClosed()) {
+            cancelAlarm();
+            alarmNs = dueNs;
+            alarm = TIMER.schedule(this::ring, Math.min(ns, NO_LIMIT_NS), TimeUnit.NANOSECONDS);
+        }
+    }
+
+    private synchronized void cancelAlarm() {
+        if (alarm != null) {
+            boolean unused = alarm.cancel(false);
+            alarm = null;
+        }
+    }
+
+    private synchronized void ring() {
+        cancelAlarm();
+        long leftNs = dueNs - System.nanoTime();
+        isOverdue = leftNs <= 0;
+        if (isOverdue) {
+            close();
+        } else {
+            closeIn(leftNs);
+        }
+    }
+
+    /** True if the time limit has closed the connection. */
+    synchronized boolean isOverdue() {
+        return isOverdue;
+    }
+
+    /** Never blocks, and ends the wait of another thread. */
+    synchronized void close() {
+        cancelAlarm();
+        synchronized (IDLE) {
+            IDLE.removeLastOccurrence(this);
+        }
+        try {
+            plain.close();
+        } catch (IOException ignored) {
+            // Nothing of the connection is needed any more.
+        }
+    }
+
+    // ---- the pool
+
+    /** An idle connection that the server hasn't closed, with a new time limit; null if there is none. */
+    static @Nullable Connection take(Route route, long limitNs) {
+        for (Connection idle = poll(route); idle != null; idle = poll(route)) {
+            idle.closeIn(limitNs);
+            if (idle.isQuiet()) {
+                return idle;
+            }
+            idle.close();
+        }
+        return null;
+    }
+
+    private static @Nullable Connection poll(Route route) {
+        synchronized (IDLE) {
+            for (Iterator<Connection> all = IDLE.iterator(); all.hasNext(); ) {
+                Connection idle = all.next();
+                if (idle.route.isSame(route)) {
+                    all.remove();
+                    return idle;
+                }
+            }
+            return null;
+        }
+    }
+
+    /** False after the server's close, or bytes that nobody asked for. An append on such a connection would end in doubt. */
+    private boolean isQuiet() {
+        try {
+            SocketChannel channel = plain.getChannel();
+            channel.configureBlocking(false);
+            int count = channel.read(ByteBuffer.allocate(1));
+            channel.configureBlocking(true);
+            return count == 0;
+        } catch (IOException closed) {
+            return false;
+        }
+    }
+
+    void giveBack() {
+        // A tunnel has no channel, and so can't be checked.
+        Connection surplus = this;
+        if (plain.getChannel() != null) {
+            closeIn(route.client.idleNs);
+            synchronized (IDLE) {
+                IDLE.addFirst(this);
+                surplus = IDLE.size() > IDLE_MAX ? IDLE.removeLast() : null;
+            }
+        }
+        if (surplus != null) {
+            surplus.close();
+        }
+    }
+}
