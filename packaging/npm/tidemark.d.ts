@@ -65,6 +65,11 @@ export interface ServerOptions {
   /** Address of the server. By default the one that the script came from. */
   url?: string;
   token?: Token | null;
+  /**
+   * On Node.js, requests go straight to the dispatcher of `fetch`, which is faster, unless `fetch` or its dispatcher is replaced.
+   * `true` always calls `fetch`, and `false` skips it even then. Followers and other runtimes ignore this.
+   */
+  useFetch?: boolean | null;
 }
 
 export interface ReadOptions extends ServerOptions {
@@ -246,7 +251,7 @@ export interface Subscription {
 /** Subscriptions that share a connection. */
 export interface Followers {
   /** Follows one more stream, as {@link follow} does. `awaitHandler` is true by default, and a slow handler holds up only its stream. */
-  add<T = any>(stream: string, onEvent: (event: TidemarkEvent<T>) => unknown, options?: Omit<FollowOptions, 'url' | 'token' | 'transport'>): Subscription;
+  add<T = any>(stream: string, onEvent: (event: TidemarkEvent<T>) => unknown, options?: Omit<FollowOptions, 'url' | 'token' | 'transport' | 'useFetch'>): Subscription;
   remove(stream: string): void;
   /** Goes on with this token, or calls the token's function again. Await it before `add`. Streams that the token doesn't cover end with 404. */
   renewToken(token?: Token): Promise<void>;

@@ -8,7 +8,7 @@ import { unusable } from './problems.js';
 /** @import * as Api from '../../../../../packaging/npm/tidemark.js' */
 
 const APPEND_OPTIONS = ['url', 'token', 'deadlineMs', 'keepalive', 'finish', 'finishAfterIdle', 'expireAfter', 'contentType', 'ifMatch',
-  'ifEmpty', 'sameStream', 'maxQueuedBytes', 'shareRequests', 'timeoutMs'];
+  'ifEmpty', 'sameStream', 'maxQueuedBytes', 'shareRequests', 'timeoutMs', 'useFetch'];
 
 /** @type {typeof Api.append} */
 export function append(stream, value, given) {

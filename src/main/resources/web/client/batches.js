@@ -8,6 +8,7 @@ import { mayPass, pauseMs, sleep } from './retries.js';
 
 /** @import * as Api from '../../../../../packaging/npm/tidemark.js' */
 /** @import { Call } from './calls.js' */
+/** @import { WholeResponse } from './dispatch.js' */
 /** @import { Lane } from './lanes.js' */
 
 /** A try waits longer for its response by the time that a slow line takes for the body. */
@@ -106,18 +107,20 @@ export function bodyOfBatch(calls) {
  * @param {Record<string, string>} headers
  * @returns {Promise<Api.Appended & {ids?: string[]}>}
  */
-async function postBatch({ stream, routes }, calls, headers) {
-  const { url, token, keepalive, finish, finishAfterIdle, expireAfter, ifMatch, ifEmpty } = calls[0].options;
+async function postBatch(lane, calls, headers) {
+  const { url, keepalive, finish, finishAfterIdle, expireAfter, ifMatch, ifEmpty } = calls[0].options;
   const ids = calls.length > 1 || undefined;
   const { type, body } = bodyOfBatch(calls);
-  const address = addressOf(url, stream, 'events', { ids, finish, finish_after_idle: finishAfterIdle, expire_after: expireAfter });
+  const address = (ids ?? finish ?? finishAfterIdle ?? expireAfter) === undefined
+    ? lane.address ??= addressOf(url, lane.stream, 'events')
+    : addressOf(url, lane.stream, 'events', { ids, finish, finish_after_idle: finishAfterIdle, expire_after: expireAfter });
   headers['Content-Type'] = type;
   if (ifMatch !== undefined) headers['If-Match'] = `"${`${ifMatch}`.replaceAll('"', '')}"`;
   if (ifEmpty) headers['If-None-Match'] = '*';
-  const signal = AbortSignal.timeout(ANSWER_MS + Math.ceil(calls.reduce((sum, call) => sum + call.bytes, 0) / SLOW_BYTES_PER_MS));
+  const until = performance.now() + ANSWER_MS + calls.reduce((sum, call) => sum + call.bytes, 0) / SLOW_BYTES_PER_MS;
   const post = async (keepalive = false) => {
-    const answer = await ask(address, token, { method: 'POST', headers, body, signal, keepalive });
-    if (headers['Producer-Id']) routes.noteSupport(answer);
+    const answer = await ask(address, calls[0].options, { method: 'POST', headers, body, until, keepalive });
+    if (headers['Producer-Id']) lane.routes.noteSupport(answer);
     return acknowledgementIn(answer);
   };
   return keepalive ? withKeepalive(calls[0], post) : post();
@@ -126,9 +129,11 @@ async function postBatch({ stream, routes }, calls, headers) {
 /**
  * @param {Lane} lane
  * @param {Call[]} calls
- * @param {Api.Appended & {ids?: string[]}} acknowledgement
+ * @param {Api.Appended & {ids?: string[]}} whole the acknowledgement, which loses its ids
  */
-export function handOut(lane, calls, { ids, ...whole }) {
+export function handOut(lane, calls, whole) {
+  const { ids } = whole;
+  if (ids !== undefined) delete whole.ids;
   const isNew = lane.cursor !== undefined && !sameGeneration(lane.cursor, whole.cursor);
   lane.isReplaced = isNew && Boolean(calls[0].options.sameStream);
   if (isNew) {
@@ -156,7 +161,7 @@ function replacementOf(stream) {
 /**
  * Status 200 alone proves nothing: after a redirect with 301, 302 or 303, fetch sends a GET, and another server may accept anything.
  *
- * @param {Response} answer to an append, with a status of success
+ * @param {WholeResponse} answer to an append, with a status of success
  * @returns {Promise<Api.Appended>} the server's acknowledgement; rejects if the answer isn't one
  */
 async function acknowledgementIn(answer) {
@@ -177,7 +182,7 @@ export function isAcknowledgement(fields) {
 }
 
 /**
- * @param {Response} answer
+ * @param {WholeResponse} answer
  * @param {'no' | 'unknown'} stored
  */
 export function noAcknowledgement(answer, stored) {

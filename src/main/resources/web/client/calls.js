@@ -9,7 +9,7 @@ const QUEUED_BYTES_MAX = 512 << 20;
 /** About the heap of a waiting call, without its payload. */
 const CALL_BYTES = 512;
 /** Calls share a request only if these options are the same. */
-const SHARED_OPTIONS = /** @type {const} */ (['token', 'finishAfterIdle', 'expireAfter', 'sameStream', 'shareRequests']);
+const SHARED_OPTIONS = /** @type {const} */ (['token', 'finishAfterIdle', 'expireAfter', 'sameStream', 'shareRequests', 'useFetch']);
 
 /** @typedef {{[K in keyof Api.AppendOptions]: NonNullable<Api.AppendOptions[K]>}} CallOptions */
 

@@ -53,10 +53,10 @@ function millisecondsOf(duration) {
  * @returns {Api.Worker}
  */
 export function startWorker(stream, name, consumer, onEvent, options, onState, watch) {
-  const { url, token, max = 1 } = options;
+  const { url, token, useFetch, max = 1 } = options;
   const onFailed = options.onFailed ?? ((event, failure) => console.warn(`event ${event.id} of '${stream}' failed`, failure));
   const onGap = options.onGap ?? (gap => console.warn(`group '${name}' has missed events of '${stream}'`, gap));
-  const verbs = group(stream, name, { url, token });
+  const verbs = group(stream, name, { url, token, useFetch });
   const closing = new AbortController();
   /** @type {Held} the events of the last take */
   let held = { open: [], done: [] };

@@ -32,8 +32,8 @@ export async function eraseBefore(stream, bound, given) {
  */
 async function send(stream, path, query, given) {
   const options = withoutNulls(given);
-  refuseUnknown(options, ['url', 'token', 'deadlineMs', 'signal']);
+  refuseUnknown(options, ['url', 'token', 'deadlineMs', 'signal', 'useFetch']);
   addressOfStream(options.url, stream); // throws if no stream can have the name
   const address = addressOf(options.url, stream, path, query);
-  return JSON.parse(await retrying(() => askForText(address, options.token, { method: 'DELETE', waitMs: ERASURE_MS, signal: options.signal }), options));
+  return JSON.parse(await retrying(() => askForText(address, options, { method: 'DELETE', waitMs: ERASURE_MS, signal: options.signal }), options));
 }

@@ -10,7 +10,7 @@ import { STREAMS_MAX } from './shared.js';
 
 /** @import * as Api from '../../../../../packaging/npm/tidemark.js' */
 
-const CONNECTION_OPTIONS = ['url', 'token', 'transport'];
+const CONNECTION_OPTIONS = ['url', 'token', 'transport', 'useFetch'];
 /** Further time for a page, whose first entry may come from object storage. */
 const TAILS_MS = 20_000;
 
@@ -50,11 +50,11 @@ export function followMany(given) {
  */
 export async function* tails(which, n, given) {
   const options = withoutNulls({ ...which, ...given });
-  const { prefix, streams, url, token, view, signal } = options;
+  const { prefix, streams, url, view, signal } = options;
   if ((prefix === undefined) === !(streams ?? options.cursors) || typeof streams === 'string') {
     throw unusable('tails takes either { prefix }, or { streams: [name] } and { cursors: { name: cursor } }');
   }
-  refuseUnknown(options, ['prefix', 'streams', 'cursors', 'url', 'token', 'view', 'deadlineMs', 'signal']);
+  refuseUnknown(options, ['prefix', 'streams', 'cursors', 'url', 'token', 'view', 'deadlineMs', 'signal', 'useFetch']);
   const places = options.cursors instanceof Map ? [...options.cursors] : Object.entries(options.cursors ?? {});
   const cursors = new Map(places.map(([name, cursor]) => [name.normalize(), cursor]));
   streamsAddress(url, ''); // throws at once if the option 'url' is wrong
@@ -63,7 +63,7 @@ export async function* tails(which, n, given) {
   const pageOf = async (names, after) => {
     const address = streamsAddress(url, '/../tails', { n, view, after, prefix: names ? undefined : prefix || undefined });
     const body = names && { streams: names, cursors: Object.fromEntries(names.map(name => [name, cursors.get(name) ?? undefined])) };
-    const text = await askForText(address, token, { method: body && 'POST', body, waitMs: TAILS_MS, signal }).catch(failure => {
+    const text = await askForText(address, options, { method: body && 'POST', body, waitMs: TAILS_MS, signal }).catch(failure => {
       throw failure?.status === 404 ? needsUpgrade('/v1/tails') : failure;
     });
     const page = parsePage(text, 'streams', entry => ({ events: [], complete: false, ...parsePage(entry) }));

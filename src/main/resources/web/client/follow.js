@@ -15,7 +15,7 @@ const BACKLOG_CHARS_MAX = 2 << 20;
 /** After so long, a follower with a token warns that its stream may be refused rather than absent. The server doesn't say which. */
 const DOUBT_MS = 3_000;
 export const FOLLOW_OPTIONS = ['after', 'tail', 'filter', 'onSearched', 'awaitHandler', 'wait', 'onFinish', 'url', 'token', 'view', 'transport', 'onGap',
-  'onState', 'waitMs'];
+  'onState', 'waitMs', 'useFetch'];
 
 /** @type {typeof Api.follow} */
 export function follow(stream, onEvent, given) {

@@ -8,12 +8,12 @@ import { addressOf, askForText } from './requests.js';
 
 /** @type {typeof Api.group} */
 export function group(stream, name, options) {
-  const { url, token } = withoutNulls(options);
+  const { url, token, useFetch } = withoutNulls(options);
   if (['', '.', '..'].includes(name)) throw unusable(`no group can have the name '${name}'`);
   addressOf(url, stream, 'groups'); // throws at once if the option 'url' is wrong
   /** @type {(method: string, verb: string, request?: Parameters<typeof askForText>[2] & {query?: Record<string, unknown>}) => Promise<string>} */
   const send = async (method, verb, { query, ...request } = {}) =>
-    askForText(addressOf(url, stream, `groups/${encodeURIComponent(name)}${verb}`, query), token, { method, ...request });
+    askForText(addressOf(url, stream, `groups/${encodeURIComponent(name)}${verb}`, query), { token, useFetch }, { method, ...request });
   /** @type {(verb: string, body: object, signal?: AbortSignal) => Promise<any>} */
   const post = (verb, body, signal) => send('POST', `/${verb}`, { body, signal }).then(JSON.parse);
   return {

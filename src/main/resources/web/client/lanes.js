@@ -9,10 +9,8 @@ const BATCH_BYTES_MAX = 1_000_000;
 /** Streams whose last cursor is remembered while nothing is written to them. */
 const IDLE_LANES_MAX = 10_000;
 
-/** @type {Map<string, Lane>} */
-const busyLanes = new Map();
-/** @type {Map<string, Lane>} the least recently used comes first */
-const idleLanes = new Map();
+/** @type {Set<Lane>} the least recently used comes first */
+const idleLanes = new Set();
 
 /**
  * @param {string | undefined} url the option
@@ -21,34 +19,38 @@ const idleLanes = new Map();
  */
 export function laneOf(url, stream) {
   const routes = routesOf(url);
-  const key = routes.server + encodeURIComponent(`${stream}`.normalize());
-  return busyLanes.get(key) ?? idleLanes.get(key) ?? new Lane(key, routes, stream);
+  const name = `${stream}`.normalize();
+  return routes.lanes.get(name) ?? new Lane(name, routes, stream);
 }
 
 /** The queue of one stream. One request is under way at a time, and the calls that come meanwhile share the next one. */
 export class Lane {
-  #key;
+  #name;
+  #isBusy = false;
   /** @type {(Call | (() => Promise<unknown>))[]} a function is another step in the order, and never rejects */
   #waiting = [];
   /** @type {string | undefined} the place after the last append */
   cursor;
   /** True once an append with `sameStream` has reached a new stream. No further one is sent. */
   isReplaced = false;
+  /** @type {URL | undefined} of appends without parameters */
+  address;
 
   /**
-   * @param {string} key
+   * @param {string} name the stream's, normalized
    * @param {import('./routes.js').Routes} routes
    * @param {string} stream
    */
-  constructor(key, routes, stream) {
-    this.#key = key;
+  constructor(name, routes, stream) {
+    encodeURIComponent(name); // throws at once if the name has half a character
+    this.#name = name;
     this.routes = routes;
     this.stream = stream;
   }
 
   /** @param {Call | (() => Promise<unknown>)} step */
   add(step) {
-    if (!busyLanes.has(this.#key)) {
+    if (!this.#isBusy) {
       this.#waiting.push(step);
       this.#drain();
     } else if (step instanceof Call && step.options.keepalive) {
@@ -70,20 +72,26 @@ export class Lane {
   }
 
   async #drain() {
-    idleLanes.delete(this.#key);
-    busyLanes.set(this.#key, this);
+    if (!idleLanes.delete(this)) this.routes.lanes.set(this.#name, this);
+    this.#isBusy = true;
     for (let next; (next = this.#waiting.shift());) {
       const step = next;
       if (!(step instanceof Call)) await step();
       else if (step.options.keepalive) await sendBatch(this, [step], this.routes.producer);
       else await this.routes.send(this, step);
     }
-    busyLanes.delete(this.#key);
-    if (this.cursor) idleLanes.set(this.#key, this);
+    this.#isBusy = false;
+    idleLanes.add(this);
+    if (!this.cursor) this.#forget();
     if (idleLanes.size > IDLE_LANES_MAX) {
-      const [oldest] = idleLanes.keys();
-      idleLanes.delete(oldest);
+      const [oldest] = idleLanes;
+      oldest.#forget();
     }
+  }
+
+  #forget() {
+    idleLanes.delete(this);
+    this.routes.lanes.delete(this.#name);
   }
 
   /**
@@ -92,6 +100,7 @@ export class Lane {
    */
   batchFrom(first, eventsMax = BATCH_EVENTS_MAX, bytesMax = BATCH_BYTES_MAX) {
     const calls = [first];
+    if (this.#waiting.length === 0) return calls;
     let events = first.payload.lines;
     let bytes = first.bytes;
     for (const step of this.#waiting) {

@@ -10,8 +10,9 @@ import { ANSWER_MS, ask, streamsAddress } from './requests.js';
 import { lastMessageOf, mayPass, pauseMs, sleep } from './retries.js';
 
 /** @import * as Api from '../../../../../packaging/npm/tidemark.js' */
+/** @import { WholeResponse } from './dispatch.js' */
 
-const MANY_OPTIONS = ['url', 'token', 'deadlineMs', 'finishAfterIdle', 'expireAfter', 'maxQueuedBytes', 'timeoutMs'];
+const MANY_OPTIONS = ['url', 'token', 'deadlineMs', 'finishAfterIdle', 'expireAfter', 'maxQueuedBytes', 'timeoutMs', 'useFetch'];
 const FAILED_SHOWN_MAX = 5;
 
 /** @typedef {{stream: string, lines: string[], inDoubt: boolean, appended?: Api.AppendedTo, failure?: any}} Part */
@@ -79,9 +80,9 @@ async function sendParts(address, parts, call, producer) {
   for (let open = parts, failures = 0; open.length > 0 && call.isOpen; failures++) {
     const body = open.length === parts.length ? call.payload.body : bodyOfParts(open);
     // The server begins parts for as long as an ordinary append may take.
-    const signal = AbortSignal.timeout(2 * ANSWER_MS + Math.ceil(call.bytes / SLOW_BYTES_PER_MS));
+    const until = performance.now() + 2 * ANSWER_MS + call.bytes / SLOW_BYTES_PER_MS;
     call.stored = 'unknown';
-    const askedMs = await tryParts(open, () => ask(address, call.options.token, { method: 'POST', headers, body, signal }));
+    const askedMs = await tryParts(open, () => ask(address, call.options, { method: 'POST', headers, body, until }));
     call.stored = 'no';
     open = open.filter(part => !part.appended && mayPass(part.failure));
     const pause = Math.min(askedMs, Math.max(0, call.until - Date.now()) / 2) + pauseMs(failures) / 5;
@@ -97,7 +98,7 @@ async function sendParts(address, parts, call, producer) {
  * Notes the outcome of one try in each part.
  *
  * @param {Part[]} parts
- * @param {() => Promise<Response>} post
+ * @param {() => Promise<WholeResponse>} post
  * @returns {Promise<number>} the pause that the server asks for, in milliseconds
  */
 async function tryParts(parts, post) {
@@ -127,7 +128,7 @@ async function tryParts(parts, post) {
 }
 
 /**
- * @param {Response} answer with a status of success, which alone proves nothing
+ * @param {WholeResponse} answer with a status of success, which alone proves nothing
  * @param {number} count of the parts that were sent
  * @returns {Promise<{streams: Api.AppendedTo[]}>}
  */

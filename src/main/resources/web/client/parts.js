@@ -5,6 +5,7 @@ import { asError } from './calls.js';
 import { ANSWER_MS, ask, streamsAddress } from './requests.js';
 
 /** @import * as Api from '../../../../../packaging/npm/tidemark.js' */
+/** @import { WholeResponse } from './dispatch.js' */
 
 /** @typedef {{head: string, body: string | Blob, bytes: number}} Framed */
 
@@ -19,7 +20,8 @@ const BEYOND_ASCII = /[^\0-\x7f]/;
  */
 export function partOf(stream, producer, epoch, { type, body }) {
   const bytes = typeof body !== 'string' ? body.size : (BEYOND_ASCII.test(body) ? new TextEncoder().encode(body) : body).length;
-  return { head: JSON.stringify({ stream: `${stream}`, producer, epoch, seq: 0, content_type: `${type}`.trim(), bytes }), body, bytes };
+  const writer = `"stream":${JSON.stringify(`${stream}`)},"producer":"${producer}","epoch":${epoch},"seq":0`;
+  return { head: `{${writer},"content_type":${JSON.stringify(`${type}`.trim())},"bytes":${bytes}}`, body, bytes };
 }
 
 /**
@@ -28,16 +30,17 @@ export function partOf(stream, producer, epoch, { type, body }) {
  * @param {Framed[]} parts
  * @param {import('./calls.js').CallOptions} options
  * @param {boolean} ids asks for the id of each event
- * @returns {Promise<{answer: Response, outcomes: (Error | Api.Appended & {ids?: string[]})[]}>}
+ * @returns {Promise<{answer: WholeResponse, outcomes: (Error | Api.Appended & {ids?: string[]})[]}>}
  */
-export async function postParts(parts, { url, token, finishAfterIdle, expireAfter }, ids) {
+export async function postParts(parts, { url, token, useFetch, finishAfterIdle, expireAfter }, ids) {
   const address = streamsAddress(url, '/../events', { ids: ids || undefined, finish_after_idle: finishAfterIdle, expire_after: expireAfter });
   const body = parts.every(part => typeof part.body === 'string')
     ? parts.map(part => `${part.head}\n${part.body}\n`).join('')
     : new Blob(parts.flatMap(part => [`${part.head}\n`, part.body, '\n']));
-  const signal = AbortSignal.timeout(ANSWER_MS + Math.ceil(parts.reduce((sum, part) => sum + part.bytes, 0) / SLOW_BYTES_PER_MS));
+  const until = performance.now() + ANSWER_MS + parts.reduce((sum, part) => sum + part.bytes, 0) / SLOW_BYTES_PER_MS;
+  const headers = { 'Content-Type': 'application/vnd.tidemark.parts' };
   try {
-    const answer = await ask(address, token, { method: 'POST', headers: { 'Content-Type': 'application/vnd.tidemark.parts' }, body, signal });
+    const answer = await ask(address, { token, useFetch }, { method: 'POST', headers, body, until });
     const entries = /json/.test(answer.headers.get('Content-Type') ?? '') ? (await answer.json())?.streams : undefined;
     if (!Array.isArray(entries) || entries.length !== parts.length || !entries.every(entry => entry?.problem || isAcknowledgement(entry))) {
       throw noAcknowledgement(answer, 'unknown');

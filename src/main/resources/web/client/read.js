@@ -7,19 +7,20 @@ import { retrying } from './retries.js';
 
 /** @import * as Api from '../../../../../packaging/npm/tidemark.js' */
 
-const READ_OPTIONS = ['url', 'token', 'after', 'before', 'from', 'to', 'order', 'limit', 'filter', 'view', 'onGap', 'deadlineMs', 'signal'];
+const READ_OPTIONS = ['url', 'token', 'after', 'before', 'from', 'to', 'order', 'limit', 'filter', 'view', 'onGap', 'deadlineMs', 'signal',
+  'useFetch'];
 const PAGE_EVENTS = 1_000;
 /** Further time for a page, which may have 16 MiB and come from object storage. */
 const PAGE_MS = 110_000;
 
 /** @type {typeof Api.tail} */
 export async function tail(stream, n, options) {
-  const { url, token, view, filter, before, signal } = withoutNulls(options);
+  const { url, token, useFetch, view, filter, before, signal } = withoutNulls(options);
   n ??= 10;
   const address = before
     ? addressOf(url, stream, 'events', { order: 'desc', before, limit: n, on_gap: 'continue', view, filter })
     : addressOf(url, stream, 'tail', { n, view, filter });
-  const answer = await ask(address, token, { headers: { Accept: 'application/x-ndjson' }, signal });
+  const answer = await ask(address, { token, useFetch }, { headers: { Accept: 'application/x-ndjson' }, signal });
   const lines = (await answer.text()).trimEnd().split('\n').map(parse);
   const { type, ...end } = lines.pop();
   if (type !== 'end') throw Object.assign(new Error(end.detail ?? 'the answer was cut off'), type === 'error' && end);
@@ -36,7 +37,7 @@ export async function tail(stream, n, options) {
 export async function* read(stream, given) {
   const options = withoutNulls(given);
   refuseUnknown(options, READ_OPTIONS);
-  const { url, token, after, before, from, to, order, limit = Infinity, filter, view, signal } = options;
+  const { url, after, before, from, to, order, limit = Infinity, filter, view, signal } = options;
   if (!(limit >= 0)) throw unusable("the option 'limit' must be a number of events, from 0");
   const onGap = options.onGap ?? (gap => {
     throw errorOf('gap', `events of '${stream}' are missing (${gap.reason}); the option 'onGap' reads on`, { gap });
@@ -45,7 +46,7 @@ export async function* read(stream, given) {
   const descends = order === 'desc';
   for (let left = limit; left > 0;) {
     const address = addressOf(url, stream, 'events', { ...query, on_gap: 'continue', limit: Math.min(left, PAGE_EVENTS) });
-    const page = await retrying(async () => wholePage(stream, await askForText(address, token, { waitMs: PAGE_MS, signal })), options);
+    const page = await retrying(async () => wholePage(stream, await askForText(address, options, { waitMs: PAGE_MS, signal })), options);
     for (const item of inReadingOrder(page, descends)) {
       signal?.throwIfAborted();
       if ('reason' in item) {

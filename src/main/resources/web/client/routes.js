@@ -6,6 +6,7 @@ import { streamsAddress } from './requests.js';
 import { mayPass } from './retries.js';
 
 /** @import { Call } from './calls.js' */
+/** @import { WholeResponse } from './dispatch.js' */
 /** @import { Lane } from './lanes.js' */
 
 /** Streams begin to share requests when so many have their own. */
@@ -41,7 +42,7 @@ export function routesOf(url) {
   let routes = routesByUrl.get(url);
   if (!routes) {
     const server = streamsAddress(url, '/../..').href;
-    routes = routesByUrl.get(server) ?? new Routes(server);
+    routes = routesByUrl.get(server) ?? new Routes();
     routesByUrl.set(server, routes).set(url, routes);
   }
   return routes;
@@ -53,6 +54,8 @@ export class Routes {
   producer = newProducer();
   /** Lends another producer, for a request beside that of the main one. */
   withSpare = spareProducers();
+  /** @type {Map<string, Lane>} the busy and the remembered ones, by their stream's normalized name */
+  lanes = new Map();
   #own = { underWay: 0, waiting: /** @type {Turn[]} */ ([]) };
   #shared = { underWay: 0, waiting: /** @type {Turn[]} */ ([]) };
   #partsUnderWay = 0;
@@ -61,11 +64,6 @@ export class Routes {
   #stragglers;
   #announced = false;
   #refusedUntil = 0;
-
-  /** @param {string} server its address */
-  constructor(server) {
-    this.server = server;
-  }
 
   /**
    * @param {Lane} lane
@@ -76,7 +74,7 @@ export class Routes {
     return new Promise(done => this.#place({ lane, first, done }));
   }
 
-  /** @param {Response | undefined} answer to an append, which says whether all nodes take shared requests */
+  /** @param {WholeResponse | undefined} answer to an append, which says whether all nodes take shared requests */
   noteSupport(answer) {
     const announced = answer?.headers?.get('Tidemark-Parts') === '1' && Date.now() >= this.#refusedUntil;
     if (announced === this.#announced) return;

@@ -16,14 +16,14 @@ const DELETION_MS = 50_000;
  */
 export async function* listStreams(given) {
   const options = withoutNulls(given);
-  refuseUnknown(options, ['url', 'token', 'prefix', 'deadlineMs', 'signal']);
-  const { url, token, signal } = options;
+  refuseUnknown(options, ['url', 'token', 'prefix', 'deadlineMs', 'signal', 'useFetch']);
+  const { url, signal } = options;
   const prefix = options.prefix?.normalize() ?? '';
   const query = { limit: 1_000, prefix: prefix || undefined, after: undefined };
   streamsAddress(url, ''); // throws at once if the option 'url' is wrong
 
   const nextPage = async () => {
-    const page = JSON.parse(await askForText(streamsAddress(url, '', query), token, { signal }));
+    const page = JSON.parse(await askForText(streamsAddress(url, '', query), options, { signal }));
     if (page.complete !== false) return page;
     throw errorOf('unavailable', `the list lacks the streams of unreachable shards: ${page.missing_shards}`, { retryable: true });
   };
@@ -58,9 +58,9 @@ export async function configure(stream, changes, given) {
  */
 async function askForSettings(stream, given, request) {
   const options = withoutNulls(given);
-  refuseUnknown(options, ['url', 'token', 'deadlineMs', 'signal']);
+  refuseUnknown(options, ['url', 'token', 'deadlineMs', 'signal', 'useFetch']);
   const address = addressOfStream(options.url, stream);
-  return JSON.parse(await retrying(() => askForText(address, options.token, { ...request, signal: options.signal }), options)).settings;
+  return JSON.parse(await retrying(() => askForText(address, options, { ...request, signal: options.signal }), options)).settings;
 }
 
 /**
@@ -75,14 +75,14 @@ export function addressOfStream(url, stream) {
 /** @type {typeof Api.deleteStream} */
 export async function deleteStream(stream, given) {
   const options = withoutNulls(given);
-  refuseUnknown(options, ['url', 'token']);
+  refuseUnknown(options, ['url', 'token', 'useFetch']);
   const address = addressOfStream(options.url, stream);
   const lane = laneOf(options.url, stream);
   // One try only: a second one could hit a new stream of this name.
   const text = await new Promise((resolve, reject) => lane.add(() => {
     lane.cursor = undefined;
     lane.isReplaced = false;
-    return askForText(address, options.token, { method: 'DELETE', waitMs: DELETION_MS }).then(resolve, reject);
+    return askForText(address, options, { method: 'DELETE', waitMs: DELETION_MS }).then(resolve, reject);
   }));
   if (text) console.warn(`deleting '${stream}': ${JSON.parse(text).warning}`);
 }

@@ -92,7 +92,8 @@ function openEventStream(address, token, receive, lost, talk) {
   const read = async () => {
     askedEventStreams.add(address);
     const headers = { Accept: 'text/event-stream', ...(talk && { 'Content-Type': 'application/json' }) };
-    const answer = await ask(address, token, { ...(talk && { method: 'POST', body: JSON.stringify(talk.body()) }), headers, signal: abort.signal });
+    const request = { ...(talk && { method: 'POST', body: JSON.stringify(talk.body()) }), headers, signal: abort.signal };
+    const answer = /** @type {Response} */ (await ask(address, { token, useFetch: true }, request));
     eventStreams.add(address);
     const reader = /** @type {ReadableStream} */ (answer.body).pipeThrough(new TextDecoderStream()).getReader();
     let rest = '';

@@ -7,7 +7,7 @@ import { FINISHED, tell, unusable } from './problems.js';
 /** @import * as Api from '../../../../../packaging/npm/tidemark.js' */
 
 const CONSUME_OPTIONS = ['consumer', 'max', 'settings', 'url', 'token', 'onFailed', 'onGap', 'onFinish', 'onState', 'handlerTimeoutMs',
-  'concurrency'];
+  'concurrency', 'useFetch'];
 const CONCURRENCY_MAX = 256;
 const TROUBLE_MS = 10_000;
 
@@ -49,7 +49,7 @@ export function consume(stream, name, onEvent, given) {
  * @param {Api.ConsumeOptions} options
  * @returns {(hasEvents: boolean) => Promise<void>} to be called after a take
  */
-function troubleWatch(stream, name, { url, token }) {
+function troubleWatch(stream, name, { url, token, useFetch }) {
   const causes = new Set(['']);
   let lookedAt = 0;
   let hadEvents = false;
@@ -57,7 +57,7 @@ function troubleWatch(stream, name, { url, token }) {
     if ((hadEvents || !hasEvents) && Date.now() - lookedAt < TROUBLE_MS) return;
     hadEvents ||= hasEvents;
     lookedAt = Date.now();
-    const trouble = await group(stream, name, { url, token }).show().then(shown => shown.trouble ?? '', () => '');
+    const trouble = await group(stream, name, { url, token, useFetch }).show().then(shown => shown.trouble ?? '', () => '');
     const cause = trouble.replace(/;.*|^the last .*? no /g, '');
     if (!causes.has(cause)) console.warn(`group '${name}' of '${stream}': ${trouble}`);
     causes.add(cause);

@@ -2,6 +2,7 @@ package dev.tidemark.client;
 
 import static dev.tidemark.support.Waiting.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.sun.net.httpserver.HttpExchange;
 import com.sun.net.httpserver.HttpServer;
@@ -221,6 +222,15 @@ class JavaScriptIT {
     @Test
     void groupsInNode() throws Exception {
         runInNode(OF_GROUPS);
+    }
+
+    @Test
+    void nodeLeavesFetchOutOnlyIfThatChangesNothing() throws Exception {
+        try (LineProgram node =
+                new LineProgram(Program.NODE.path(), "--test-reporter=tap", "src/test/js/transports.mjs")) {
+            node.awaitEnd();
+            assertTrue(node.lines().containsAll(List.of("# pass 16", "# fail 0")), String.join("\n", node.lines()));
+        }
     }
 
     private void runInNode(List<String> cases) throws Exception {
