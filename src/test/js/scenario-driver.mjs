@@ -5,6 +5,7 @@ import { createInterface } from 'node:readline';
 import { setTimeout as pause } from 'node:timers/promises';
 import * as client from '../../main/resources/web/tidemark.js';
 
+const useFetch = process.argv[2] === 'fetch' || undefined;
 const print = line => console.log(JSON.stringify(line));
 const onGap = () => print({ gap: true });
 
@@ -114,7 +115,7 @@ const commands = {
 for await (const line of createInterface({ input: process.stdin })) {
   const command = JSON.parse(line);
   try {
-    print({ done: true, ...await commands[command.op](command, { url: command.url, token: () => readFile(command.token_file, 'utf8') }) });
+    print({ done: true, ...await commands[command.op](command, { url: command.url, useFetch, token: () => readFile(command.token_file, 'utf8') }) });
   } catch (failure) {
     const isReplaced = failure.problem?.endsWith(':generation_changed') && !failure.status;
     print({ error: isReplaced ? 'replaced' : `${failure.status}`, message: failure.detail ?? failure.message });

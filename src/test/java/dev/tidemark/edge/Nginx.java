@@ -13,7 +13,7 @@ import java.nio.file.Path;
 import java.util.concurrent.TimeUnit;
 
 /** An nginx in front of a server. */
-final class Nginx implements AutoCloseable {
+public final class Nginx implements AutoCloseable {
     private final Process process;
     private final int port;
 
@@ -42,7 +42,7 @@ final class Nginx implements AutoCloseable {
     }
 
     /** @param http the inside of the section {@code http}; a free port takes the place of its {@code listen 80} */
-    Nginx(Path dir, String http) throws IOException {
+    public Nginx(Path dir, String http) throws IOException {
         String nginx = Program.NGINX.path();
         Path home = Files.createTempDirectory(Files.createDirectories(dir), "nginx");
         port = TestJvms.freePort();
@@ -91,7 +91,7 @@ final class Nginx implements AutoCloseable {
         throw new IllegalStateException("nginx doesn't listen");
     }
 
-    URI url() {
+    public URI url() {
         return URI.create("http://127.0.0.1:" + port);
     }
 

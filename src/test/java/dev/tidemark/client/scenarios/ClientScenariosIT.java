@@ -29,39 +29,50 @@ import org.awaitility.core.ConditionFactory;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.api.function.ThrowingConsumer;
 import org.junit.jupiter.api.io.TempDir;
 
 /** The scenarios that every client must pass. All clients run side by side; {@code -Dtidemark.clients=java,python} picks some. */
 @Nightly
+@TestInstance(TestInstance.Lifecycle.PER_CLASS)
 class ClientScenariosIT {
     private static final String STORED = "\"duplicate\":false";
     private static final String ENVELOPES = "application/vnd.tidemark.events+ndjson";
     private static final JsonObject GAP = JsonObject.of("gap", true);
-    private static final List<Driver> DRIVERS = new ArrayList<>();
 
-    @TempDir
-    static Path folder;
+    private final List<Driver> drivers = new ArrayList<>();
 
-    private static GuardedServer server;
+    private Path folder;
+    private GuardedServer server;
+    private Entrance entrance = new Entrance();
+
+    Entrance entrance(Path folder) throws Exception {
+        return new Entrance();
+    }
 
     @BeforeAll
-    static void start() throws Exception {
+    void start(@TempDir Path temporary) throws Exception {
+        folder = temporary;
+        entrance = entrance(folder);
         server = new GuardedServer(folder, null);
         Path token = Files.writeString(newPath(), server.lastingToken);
-        DRIVERS.addAll(Driver.start(server::url, token));
+        drivers.addAll(Driver.start(server::url, token, entrance));
         each("ready", (client, stream) -> client.run("append", stream, "events", numbers(0, 1)));
     }
 
     @AfterAll
-    static void stop() {
-        DRIVERS.forEach(Driver::close);
-        server.close();
+    void stop() {
+        drivers.forEach(Driver::close);
+        entrance.close();
+        if (server != null) {
+            server.close();
+        }
     }
 
     @Test
     void aKillDuringAppendsLosesAndRepeatsNothing() {
-        CyclicBarrier unanswered = new CyclicBarrier(DRIVERS.size(), server::killAndRestart);
+        CyclicBarrier unanswered = new CyclicBarrier(drivers.size(), server::killAndRestart);
         each("kill", (client, stream) -> {
             Path gate = newPath();
             client.begin("append", stream, "events", numbers(0, 200), "gate", gate, "gate_at", 50);
@@ -145,7 +156,7 @@ class ClientScenariosIT {
     }
 
     /** Begins a command with a short-lived token, puts a lasting one into its file, and waits until the first is refused. */
-    private static void outlastToken(Driver client, ThrowingConsumer<Path> begin) throws Throwable {
+    private void outlastToken(Driver client, ThrowingConsumer<Path> begin) throws Throwable {
         String token = server.token(4);
         Path file = Files.writeString(newPath(), token);
         Runnable renew = () -> assertDoesNotThrow(() ->
@@ -299,15 +310,15 @@ class ClientScenariosIT {
         });
     }
 
-    private static void each(String stream, Driver.Scenario scenario) {
-        Driver.each(DRIVERS, stream, scenario);
+    private void each(String stream, Driver.Scenario scenario) {
+        Driver.each(drivers, stream, scenario);
     }
 
     private static ConditionFactory await() {
         return Waiting.await().dontCatchUncaughtExceptions();
     }
 
-    private static Path newPath() {
+    private Path newPath() {
         return folder.resolve(UUID.randomUUID().toString());
     }
 
@@ -321,7 +332,7 @@ class ClientScenariosIT {
         return copies;
     }
 
-    private static JsonObject append(String stream, List<JsonObject> envelopes) {
+    private JsonObject append(String stream, List<JsonObject> envelopes) {
         return server.post(
                 stream,
                 "/events?ids=true",
@@ -329,15 +340,15 @@ class ClientScenariosIT {
                 envelopes.stream().map(JsonObject::encode).collect(Collectors.joining("\n")));
     }
 
-    private static void finish(String stream) {
+    private void finish(String stream) {
         server.post(stream, "/events?finish=done");
     }
 
-    private static List<JsonObject> stored(String stream) {
+    private List<JsonObject> stored(String stream) {
         return events(server.get(stream, "/events"));
     }
 
-    private static List<JsonObject> take(String stream, String wait) {
+    private List<JsonObject> take(String stream, String wait) {
         JsonObject request = JsonObject.of("consumer", "rival", "max", 100, "wait", wait);
         return events(server.post(stream, "/groups/g/take", "application/json", request.encode()));
     }

@@ -20,6 +20,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Assumptions;
 import org.opentest4j.TestAbortedException;
 
@@ -53,23 +54,32 @@ final class Driver implements AutoCloseable {
 
     private final LineProgram program;
     private final Path tokenFile;
+    private final String url;
     private int linesBefore;
 
-    Driver(String name, List<String> command, Supplier<String> serverUrl, Path tokenFile) throws IOException {
+    Driver(String name, List<String> command, Supplier<String> serverUrl, Path tokenFile, Entrance entrance)
+            throws IOException {
         this.name = name;
         this.tokenFile = tokenFile;
-        proxy = new FaultyProxy(serverUrl);
-        program = new LineProgram(command.toArray(String[]::new));
+        proxy = new FaultyProxy(serverUrl, entrance.listen());
+        url = entrance.urlOf(proxy.port());
+        program = new LineProgram(Stream.of(List.of("env"), entrance.environment(), command)
+                .flatMap(List::stream)
+                .toArray(String[]::new));
     }
 
     /** Starts the drivers that {@code -Dtidemark.clients} picks, by default all. */
     static List<Driver> start(Supplier<String> serverUrl, Path tokenFile) throws IOException {
+        return start(serverUrl, tokenFile, new Entrance());
+    }
+
+    static List<Driver> start(Supplier<String> serverUrl, Path tokenFile, Entrance entrance) throws IOException {
         List<Driver> drivers = new ArrayList<>();
         String picked = System.getProperty("tidemark.clients");
         for (var driver : all().entrySet()) {
             try {
                 if (picked == null || List.of(picked.split(",")).contains(driver.getKey())) {
-                    drivers.add(new Driver(driver.getKey(), driver.getValue().get(), serverUrl, tokenFile));
+                    drivers.add(new Driver(driver.getKey(), driver.getValue().get(), serverUrl, tokenFile, entrance));
                 }
             } catch (TestAbortedException missing) {
                 // The end of the build names the missing program. The other clients still run.
@@ -97,9 +107,11 @@ final class Driver implements AutoCloseable {
     private static Map<String, Supplier<List<String>>> all() {
         Map<String, Supplier<List<String>>> all = new LinkedHashMap<>();
         all.put("javascript", () -> List.of(Program.NODE.path(), "src/test/js/scenario-driver.mjs"));
+        all.put("javascript-fetch", () -> List.of(Program.NODE.path(), "src/test/js/scenario-driver.mjs", "fetch"));
         all.put("python", () -> python("blocking"));
         all.put("python-async", () -> python("async"));
-        all.put("java", JavaDriver::launch);
+        all.put("java", () -> JavaDriver.launch("sockets"));
+        all.put("java-jdk", () -> JavaDriver.launch("jdk"));
         return all;
     }
 
@@ -111,9 +123,8 @@ final class Driver implements AutoCloseable {
 
     /** Begins a command. The fields are names and values in turn. */
     void begin(String op, String stream, Object... fields) throws IOException {
-        JsonObject command = JsonObject.of("op", op, "stream", stream)
-                .put("url", "http://127.0.0.1:" + proxy.port())
-                .put("token_file", tokenFile.toString());
+        JsonObject command =
+                JsonObject.of("op", op, "stream", stream).put("url", url).put("token_file", tokenFile.toString());
         for (int i = 0; i < fields.length; i += 2) {
             command.put((String) fields[i], fields[i + 1] instanceof Path path ? path.toString() : fields[i + 1]);
         }

@@ -2,6 +2,7 @@ package dev.tidemark.client.scenarios;
 
 import dev.tidemark.support.proxy.TcpProxy;
 import java.io.IOException;
+import java.net.ServerSocket;
 import java.net.Socket;
 import java.net.URI;
 import java.nio.charset.StandardCharsets;
@@ -25,7 +26,8 @@ final class FaultyProxy extends TcpProxy {
 
     private final StringBuilder lastResponses = new StringBuilder();
 
-    FaultyProxy(Supplier<String> serverUrl) throws IOException {
+    FaultyProxy(Supplier<String> serverUrl, ServerSocket listener) {
+        super(listener);
         this.serverUrl = serverUrl;
         start();
     }

@@ -28,6 +28,7 @@ import java.io.IOException;
 import java.io.InputStreamReader;
 import java.io.PrintStream;
 import java.io.UncheckedIOException;
+import java.net.http.HttpClient;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -54,10 +55,12 @@ public final class JavaDriver {
     private final String stream;
     private final TidemarkClient client;
 
-    private JavaDriver(JsonObject command) {
+    /** @param http null for the client's own transport */
+    private JavaDriver(JsonObject command, HttpClient http) {
         this.command = command;
         stream = command.getString("stream");
-        client = TidemarkClient.builder(command.getString("url"))
+        TidemarkClient.Builder builder = TidemarkClient.builder(command.getString("url"));
+        client = (http == null ? builder : builder.httpClient(http))
                 .token(this::token)
                 .deadline(Duration.ofMillis(command.getLong("deadline_ms", 60_000L)))
                 .bufferBytes(command.getLong("buffer_bytes", 8L << 20))
@@ -65,7 +68,7 @@ public final class JavaDriver {
     }
 
     /** The heap is small, so that a client which buffers for a slow reader fails. */
-    static List<String> launch() {
+    static List<String> launch(String transport) {
         return List.of(
                 ServerProcess.java(),
                 TestJvms.FIRST_COMPILER,
@@ -73,15 +76,17 @@ public final class JavaDriver {
                 "-Xmx32m",
                 "-cp",
                 System.getProperty("java.class.path"),
-                JavaDriver.class.getName());
+                JavaDriver.class.getName(),
+                transport);
     }
 
     public static void main(String[] args) {
+        HttpClient http = args[0].equals("jdk") ? HttpClient.newHttpClient() : null;
         new BufferedReader(new InputStreamReader(System.in, StandardCharsets.UTF_8))
                 .lines()
                 .forEach(line -> {
                     try {
-                        OUT.println(new JavaDriver(new JsonObject(line)).run());
+                        OUT.println(new JavaDriver(new JsonObject(line), http).run());
                     } catch (RuntimeException e) {
                         OUT.println(JsonObject.of(
                                 "error",

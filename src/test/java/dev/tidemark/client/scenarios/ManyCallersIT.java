@@ -158,7 +158,7 @@ class ManyCallersIT {
                     List<Call> failed = failures(run(client, names(prefix, 3), 100, false, "buffer_bytes", 20 * 256));
                     int mostOpen = client.end().getInteger("most_open");
                     assertTrue(mostOpen > 0 && mostOpen <= 40, () -> mostOpen + " calls were open");
-                    assertEquals(client.name.equals("javascript") ? 100 - mostOpen : 0, failed.size());
+                    assertEquals(client.name.startsWith("javascript") ? 100 - mostOpen : 0, failed.size());
                     failed.forEach(call -> assertEquals("no", call.outcome.getString("stored")));
                 });
     }

@@ -16,7 +16,12 @@ public abstract class TcpProxy implements AutoCloseable {
     }
 
     public TcpProxy() throws IOException {
-        listener = new ServerSocket(0, 50, InetAddress.getLoopbackAddress());
+        this(new ServerSocket(0, 50, InetAddress.getLoopbackAddress()));
+    }
+
+    /** @param listener may end TLS */
+    public TcpProxy(ServerSocket listener) {
+        this.listener = listener;
     }
 
     /** Port on loopback that connections are passed on to now. */
