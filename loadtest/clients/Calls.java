@@ -68,10 +68,15 @@ public final class Calls {
             tidemark.flush();
             return calls;
         }
+        if (load.job().equals("tail")) {
+            return repeat(load, (stream, event) -> checkTail(tidemark.tail(stream, 10).events()));
+        }
         AtomicInteger handled = new AtomicInteger();
         Consume options = Consume.defaults().concurrency(load.callers());
         try (Worker worker = tidemark.consume(load.prefix() + 0, UUID.randomUUID().toString(), options, event -> {
-            Thread.sleep(50);
+            if (load.job().equals("work")) {
+                Thread.sleep(50);
+            }
             handled.incrementAndGet();
         })) {
             Thread.sleep(1_000L * load.seconds());
@@ -89,6 +94,9 @@ public final class Calls {
         if (load.job().equals("append")) {
             return repeat(load, (stream, event) -> jedis.get().xadd(stream, trim, Map.of("data", event)));
         }
+        if (load.job().equals("tail")) {
+            return repeat(load, (stream, event) -> checkTail(jedis.get().xrevrange(stream, "+", "-", 10)));
+        }
         AtomicInteger queued = new AtomicInteger();
         try (Pipeline pipeline = jedis.get().pipelined()) {
             return repeat(load, (stream, event) -> {
@@ -97,6 +105,12 @@ public final class Calls {
                     pipeline.sync();
                 }
             });
+        }
+    }
+
+    private static void checkTail(List<?> events) {
+        if (events.size() != 10) {
+            throw new IllegalStateException("a tail has " + events.size() + " events");
         }
     }
 

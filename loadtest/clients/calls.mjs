@@ -22,18 +22,27 @@ function append(stream) {
   return redis ? redis.xadd(stream, 'MAXLEN', '~', 1_000, '*', 'data', JSON.stringify(event)) : tidemark.append(stream, event, { url });
 }
 
+/** @param {string} stream */
+async function tail(stream) {
+  const newest = redis
+    ? (await redis.xrevrange(stream, '+', '-', 'COUNT', 10)).map((/** @type {[string, string[]]} */ [, fields]) => JSON.parse(fields[1]))
+    : (await tidemark.tail(stream, 10, { url })).events;
+  if (newest.length !== 10) throw new Error(`a tail has ${newest.length} events`);
+}
+
 console.log(redis ? `ioredis ${require('ioredis/package.json').version}` : `Node.js ${version}`);
 for await (const line of createInterface({ input: stdin })) {
   const [job, callers, prefix, streams, seconds] = line.split(' ');
   const until = performance.now() + 1_000 * Number(seconds);
   let calls = 0;
-  if (job === 'work') {
-    const worker = tidemark.consume(`${prefix}0`, crypto.randomUUID(), () => sleep(50).then(() => calls++), { url, concurrency: Number(callers) });
+  if (job === 'work' || job === 'take') {
+    const handle = job === 'work' ? () => sleep(50).then(() => calls++) : () => calls++;
+    const worker = tidemark.consume(`${prefix}0`, crypto.randomUUID(), handle, { url, concurrency: Number(callers) });
     await Promise.race([worker.done, sleep(until - performance.now())]);
     await worker.close();
   } else {
     await Promise.all(Array.from({ length: Number(callers) }, async () => {
-      while (performance.now() < until) await append(prefix + (calls++ % Number(streams)));
+      while (performance.now() < until) await (job === 'tail' ? tail : append)(prefix + (calls++ % Number(streams)));
     }));
   }
   console.log(`${calls}`);

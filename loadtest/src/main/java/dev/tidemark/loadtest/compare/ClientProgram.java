@@ -14,7 +14,7 @@ import java.util.Locale;
  */
 final class ClientProgram implements AutoCloseable {
     /**
-     * @param job {@code append}, {@code tail}, {@code send} or {@code work}
+     * @param job {@code append}, {@code tail}, {@code send}, {@code work}, or {@code take} for a worker whose handler does nothing
      * @param prefix of the streams' names, which end in a number from 0
      */
     record Load(String job, int callers, String prefix, int streams) {}

@@ -5,8 +5,11 @@ import dev.tidemark.loadtest.compare.ClientProgram.Load;
 import dev.tidemark.loadtest.system.RedisServer;
 import dev.tidemark.loadtest.system.Tidemark;
 import java.io.IOException;
+import java.nio.file.FileSystem;
+import java.nio.file.FileSystems;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.StandardCopyOption;
 import java.util.ArrayList;
 import java.util.EnumMap;
 import java.util.LinkedHashSet;
@@ -16,24 +19,30 @@ import java.util.Set;
 import java.util.stream.Stream;
 import javax.tools.ToolProvider;
 
-/** Ordinary calls through our clients, beside those of an older checkout and those of Redis. All of ours call the same server. */
+/** Ordinary calls through our clients, beside those of an older build and those of Redis. Each client calls the server of its build. */
 final class ClientsRun {
     private static final List<String> LANGUAGES = List.of("java", "js", "python");
     private static final Load APPEND = new Load("append", 1, "one", 1);
     private static final Load SEND = new Load("send", 1, "one", 1);
     private static final Load WORK = new Load("work", 16, "jobs", 1);
+    private static final Load TAIL = new Load("tail", 1, "one", 1);
+    private static final Load TAKE = new Load("take", 1, "jobs", 1);
     private static final List<Row> ROWS = List.of(
             new Row("java-one", "Java, one caller", APPEND),
+            new Row("java-tail", "Java, one caller, tail of 10", TAIL),
+            new Row("java-worker", "Java, one worker", TAKE),
             new Row("java-callers", "Java, 64 threads, one producer", new Load("append", 64, "one", 1)),
             new Row("java-streams", "Java, 64 threads, 1,000 streams", new Load("append", 64, "many", 1_000)),
             new Row("java-send", "Java, one thread with `send`", SEND),
             new Row("java-workers", "Java, 16 handlers of 50 ms", WORK),
             new Row("js-one", "JavaScript, one caller", APPEND),
+            new Row("js-tail", "JavaScript, one caller, tail of 10", TAIL),
+            new Row("js-worker", "JavaScript, one worker", TAKE),
             new Row("js-callers", "JavaScript, 200 callers, one stream", new Load("append", 200, "one", 1)),
             new Row("js-streams", "JavaScript, 200 callers, 1,000 streams", new Load("append", 200, "many", 1_000)),
             new Row("js-workers", "JavaScript, 16 handlers of 50 ms", WORK),
             new Row("python-one", "Python, one caller", APPEND),
-            new Row("python-tail", "Python, one caller, tail of 10", new Load("tail", 1, "one", 1)),
+            new Row("python-tail", "Python, one caller, tail of 10", TAIL),
             new Row("python-streams", "Python, 200 tasks, 1,000 streams", new Load("append", 200, "many", 1_000)),
             new Row("python-send", "Python, one thread with `send`", SEND),
             new Row("python-workers", "Python, 16 handlers of 50 ms", WORK));
@@ -53,36 +62,45 @@ final class ClientsRun {
     private record Caller(String title, Library library, Load load) {}
 
     private final CompareOptions options;
-    private final int tidemarkPort;
-    private final int redisPort;
+    private final Map<Library, Integer> ports;
     private final Map<Library, ClientProgram> programs = new EnumMap<>(Library.class);
     private final Set<String> versions = new LinkedHashSet<>();
     private final Table table =
             new Table("code", "calls/s", "client's CPU, µs a call", "beside", "its calls/s", "its CPU", "ratio");
 
-    private ClientsRun(CompareOptions options, int tidemarkPort, int redisPort) {
+    private ClientsRun(CompareOptions options, Map<Library, Integer> ports) {
         this.options = options;
-        this.tidemarkPort = tidemarkPort;
-        this.redisPort = redisPort;
+        this.ports = ports;
     }
 
     static String run(CompareOptions options) throws IOException, InterruptedException {
-        Path unused = checkoutOf(options.old());
-        try (Tidemark tidemark = Tidemark.start(
-                        options.server().with(Map.of("TIDEMARK_STREAMS_DEFAULTS_LIVE_MAX_EVENTS", "1000")));
+        Map<String, String> trim = Map.of("TIDEMARK_STREAMS_DEFAULTS_LIVE_MAX_EVENTS", "1000");
+        try (Tidemark tidemark = Tidemark.start(options.server().with(trim));
+                Tidemark older = options.hasOld()
+                        ? Tidemark.start(options.build(options.old()).with(trim))
+                        : null;
                 RedisServer redis = RedisServer.start(
                         options.jar(), options.data(), options.fsyncs().get(0))) {
-            // One caller would take minutes to get the server compiled.
-            double warm = new ProtocolLoads(tidemark.port(), options.payload())
-                    .appends("/v1/streams/jobs0/events", 201, new Times(0, 3 * options.jitSeconds()));
-            System.out.println("the server is warm, at " + Unit.EVENTS.number(warm) + " requests a second");
-            ClientsRun run = new ClientsRun(options, tidemark.port(), redis.port());
+            Map<Library, Integer> ports = new EnumMap<>(Map.of(Library.REDIS, redis.port()));
+            ports.put(Library.OURS, warmed(tidemark, options));
+            if (older != null) {
+                ports.put(Library.OLDER, warmed(older, options));
+            }
+            ClientsRun run = new ClientsRun(options, ports);
             for (String language : LANGUAGES) {
                 run.measure(language);
             }
             return String.join(", ", run.versions)
                     + ". Figures are medians, with the lowest and highest ratio in brackets.\n\n" + run.table;
         }
+    }
+
+    /** Returns the port. One caller would take minutes to get the server compiled. */
+    private static int warmed(Tidemark server, CompareOptions options) throws IOException, InterruptedException {
+        double warm = new ProtocolLoads(server.port(), options.payload())
+                .appends("/v1/streams/jobs0/events", 201, new Times(0, 3 * options.jitSeconds()));
+        System.out.println("the server is warm, at " + Unit.EVENTS.number(warm) + " requests a second");
+        return server.port();
     }
 
     private void measure(String language) throws IOException, InterruptedException {
@@ -102,10 +120,10 @@ final class ClientsRun {
     private void measure(String language, Row row) throws IOException, InterruptedException {
         Caller ours = new Caller("", Library.OURS, row.load());
         List<Caller> callers = new ArrayList<>(List.of(ours));
-        callers.addAll(beside(row.load()));
+        callers.addAll(beside(language, row.load()));
         for (Caller caller : callers) {
-            // Only our calls make the server compile, and it needs longest for new streams.
-            boolean compiles = caller.equals(ours) && !row.load().equals(WORK);
+            // Our servers compile during the first calls, and need longest for new streams.
+            boolean compiles = caller.library() != Library.REDIS && !row.load().equals(WORK);
             int seconds = compiles
                     ? options.jitSeconds() * (row.load().streams() > 1 ? 3 : 1)
                     : options.times().warmUpSeconds();
@@ -132,7 +150,7 @@ final class ClientsRun {
         }
     }
 
-    private List<Caller> beside(Load load) {
+    private List<Caller> beside(String language, Load load) {
         if (load.equals(WORK)) {
             return List.of(new Caller("one handler", Library.OURS, new Load(WORK.job(), 1, WORK.prefix(), 1)));
         }
@@ -141,8 +159,15 @@ final class ClientsRun {
                     new Caller("a loop of `XADD`", Library.REDIS, APPEND),
                     new Caller("pipelines of 500", Library.REDIS, SEND));
         }
-        Caller redis = new Caller("Redis's client", Library.REDIS, load);
-        return options.hasOld() ? List.of(new Caller("the older client", Library.OLDER, load), redis) : List.of(redis);
+        List<Caller> others = new ArrayList<>();
+        // A jar has no Python client.
+        if (options.hasOld() && (!language.equals("python") || isInCheckout(options.old()))) {
+            others.add(new Caller("the older build", Library.OLDER, load));
+        }
+        if (!load.equals(TAKE)) {
+            others.add(new Caller("Redis's client", Library.REDIS, load));
+        }
+        return others;
     }
 
     private ClientProgram program(String language, Library library) throws IOException {
@@ -151,12 +176,11 @@ final class ClientsRun {
             program = new ClientProgram(command(language, library));
             programs.put(library, program);
             versions.add(program.version());
-            // This also fills the stream for tails.
-            Figure unused = program.run(
-                    APPEND,
-                    language.equals("python") || library == Library.REDIS
-                            ? 1
-                            : options.jitSeconds() * (library == Library.OLDER ? 2 : 1));
+            int seconds = language.equals("python") || library == Library.REDIS ? 1 : options.jitSeconds();
+            // This also fills the stream for tails, which a program's first second may not do.
+            for (double calls = 0; calls < 10; ) {
+                calls += seconds * program.run(APPEND, seconds).callsPerSecond();
+            }
         }
         return program;
     }
@@ -170,8 +194,8 @@ final class ClientsRun {
                     default ->
                         List.of(System.getenv().getOrDefault("PYTHON", "python3"), "-B", "loadtest/clients/calls.py");
                 });
-        command.add(library == Library.REDIS ? "redis" : checkoutOf(jar).toString());
-        command.add(String.valueOf(library == Library.REDIS ? redisPort : tidemarkPort));
+        command.add(library == Library.REDIS ? "redis" : sourcesOf(jar).toString());
+        command.add(String.valueOf(ports.get(library)));
         command.add(options.samples()
                 .resolve(options.payloadNames().get(0) + ".ndjson")
                 .toString());
@@ -197,12 +221,24 @@ final class ClientsRun {
         }
     }
 
-    private static Path checkoutOf(Path jar) {
-        Path checkout = jar.resolve("../..").normalize();
-        if (!Files.isDirectory(checkout.resolve("src/main/python"))) {
-            throw new IllegalArgumentException(
-                    "--clients needs " + jar + " in the folder target of its checkout, 0.3.0 or later");
+    private static boolean isInCheckout(Path jar) {
+        return Files.isDirectory(jar.resolve("../../src/main/python").normalize());
+    }
+
+    /** The jar's checkout, or else a folder like that with the jar's JavaScript. */
+    private Path sourcesOf(Path jar) throws IOException {
+        if (isInCheckout(jar)) {
+            return jar.resolve("../..").normalize();
         }
-        return checkout;
+        Path sources = options.build().resolve("clients/sources-of-" + jar.getFileName());
+        try (FileSystem packed = FileSystems.newFileSystem(jar);
+                Stream<Path> files = Files.walk(packed.getPath("web"))) {
+            for (Path file : files.filter(Files::isRegularFile).toList()) {
+                Path copy = sources.resolve("src/main/resources/" + file);
+                Files.createDirectories(copy.getParent());
+                Files.copy(file, copy, StandardCopyOption.REPLACE_EXISTING);
+            }
+        }
+        return sources.toAbsolutePath();
     }
 }

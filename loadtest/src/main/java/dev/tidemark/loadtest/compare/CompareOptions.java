@@ -203,7 +203,7 @@ record CompareOptions(
                                      --payloads is quakes, and --streams 1000 are quiet. --quick has --devices 4 --days 10,60
                 --devices 60         each has 24 events a day
                 --days 60,365        the two ages
-              --clients              ordinary calls in three languages, beside Redis's clients and those in the checkout of --old;
+              --clients              ordinary calls in three languages, beside Redis's clients and the build of --old;
                                      --rounds is 2, --seconds 1, --jit 3
                 --rows java,js,python  languages, or rows such as java-send: one, callers, streams, tail, send, workers
               --quiet                quiet streams and small machines, also with --old; --rounds is 1, --payloads quakes
