@@ -13,6 +13,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.Objects;
 import java.util.function.ToDoubleFunction;
 
 /** The CPU time of a start after a kill, and of the first write to the stored streams. It includes the JIT compilers. */
@@ -24,24 +25,33 @@ record ColdStarts(CompareOptions options) {
 
     /** @param builds the last one is the base of the ratios */
     String run(Map<String, Tidemark.Start> builds) throws IOException, InterruptedException {
-        Path classes = Files.createTempDirectory(options.server().parent(), "classes").resolve("server-classes");
+        Path classes =
+                Files.createTempDirectory(options.server().parent(), "classes").resolve("server-classes");
         Map<String, Tidemark.Start> sides = new LinkedHashMap<>(builds);
         sides.put(Side.TIDEMARK.title(), withPreparedClasses(options.server(), classes));
         String base = List.copyOf(sides.keySet()).get(sides.size() - 1);
-        InTurns<String, Seconds> turns =
-                InTurns.measure(options.rounds(), sides.keySet(), side -> turn(side, sides.get(side)));
+        InTurns<String, Seconds> turns = InTurns.measure(
+                options.rounds(), sides.keySet(), side -> turn(side, Objects.requireNonNull(sides.get(side))));
         Files.delete(classes);
         Files.delete(classes.resolveSibling("server-classes.lock"));
         Files.delete(classes.getParent());
 
-        Table table = new Table("side", "until ready, s", "first write, s", LATER_WRITES + " later writes, s", "refusals");
+        Table table =
+                new Table("side", "until ready, s", "first write, s", LATER_WRITES + " later writes, s", "refusals");
         List<ToDoubleFunction<Seconds>> columns = List.of(Seconds::ready, Seconds::firstWrite, Seconds::laterWrites);
         turns.figures().forEach((side, all) -> {
             List<String> cells = columns.stream()
                     .map(column -> String.format(Locale.ROOT, "%.2f", turns.median(side, column))
-                            + (side.equals(base) ? "" : ": " + turns.ratios(side, base, column).shown()))
+                            + (side.equals(base)
+                                    ? ""
+                                    : ": " + turns.ratios(side, base, column).shown()))
                     .toList();
-            table.row(side, cells.get(0), cells.get(1), cells.get(2), "" + all.stream().mapToInt(Seconds::refusals).sum());
+            table.row(
+                    side,
+                    cells.get(0),
+                    cells.get(1),
+                    cells.get(2),
+                    "" + all.stream().mapToInt(Seconds::refusals).sum());
         });
         return "CPU time of the server after a kill. A write is one `POST /v1/events` with a producer to "
                 + options.streams() + " streams, which have two archived events each.\n\n" + table;
@@ -51,7 +61,11 @@ record ColdStarts(CompareOptions options) {
     private static Tidemark.Start withPreparedClasses(Tidemark.Start start, Path classes)
             throws IOException, InterruptedException {
         String unused = Programs.output(List.of(
-                Tidemark.javaExecutable(), "-cp", start.jar().toString(), "dev.tidemark.cli.PrepareClasses", classes.toString()));
+                Tidemark.javaExecutable(),
+                "-cp",
+                start.jar().toString(),
+                "dev.tidemark.cli.PrepareClasses",
+                classes.toString()));
         return start.withJvm("-XX:SharedArchiveFile=" + classes, "-XX:+VerifySharedSpaces");
     }
 
@@ -72,7 +86,8 @@ record ColdStarts(CompareOptions options) {
             for (int i = 0; i < LATER_WRITES; i++) {
                 refusals += write(server, events, epoch++);
             }
-            Seconds seconds = new Seconds(ready, written - ready, ProcessFigures.cpuSeconds(server.pid()) - written, refusals);
+            Seconds seconds =
+                    new Seconds(ready, written - ready, ProcessFigures.cpuSeconds(server.pid()) - written, refusals);
             System.out.println("    " + side + ": " + seconds);
             return seconds;
         } finally {

@@ -86,7 +86,8 @@ final class FleetRate {
             Collections.reverse(order);
         }
         InTurns<Setup, Result> turns = new InTurns<>(results);
-        Table table = new Table("streams", "JVM, MiB", "Redis, MiB", "p50, ms", "p99, ms", "CPU, µs an event", "refusals");
+        Table table =
+                new Table("streams", "JVM, MiB", "Redis, MiB", "p50, ms", "p99, ms", "CPU, µs an event", "refusals");
         results.forEach((setup, all) -> table.row(
                 setup.title(),
                 Unit.EVENTS.number(turns.median(setup, Result::jvmMiB)),

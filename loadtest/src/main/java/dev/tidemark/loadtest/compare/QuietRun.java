@@ -15,8 +15,8 @@ import java.util.regex.Pattern;
 
 /** Quiet streams and small machines: first tails, first appends, memory and overload. Each row is measured by itself. */
 record QuietRun(CompareOptions options) {
-    static final List<String> ROWS =
-            List.of("idle", "live", "open", "kill", "memory", "small", "overload", "fleet", "launcher", "tails", "follows");
+    static final List<String> ROWS = List.of(
+            "idle", "live", "open", "kill", "memory", "small", "overload", "fleet", "launcher", "tails", "follows");
 
     private static final int WRITERS = 64;
     private static final int BATCH = 100;
