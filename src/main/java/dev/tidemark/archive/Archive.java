@@ -43,7 +43,8 @@ public final class Archive implements AutoCloseable {
     public static final int EXCERPT_BYTES_CEILING = BLOCK_BYTES_MAX / 4;
 
     /** The fault of a folder that was missing at the start, though Redis has its stream. */
-    private static final String ABSENT = "wasn't there when the server started: perhaps its disk wasn't mounted";
+    private static final String ABSENT =
+            "wasn't there when the server started: the data directory is an older or partial copy, or a disk wasn't mounted";
 
     private final Path root;
     private final KnownDirectory directory;

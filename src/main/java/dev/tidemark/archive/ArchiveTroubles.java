@@ -1,6 +1,7 @@
 package dev.tidemark.archive;
 
 import dev.tidemark.event.id.StreamId;
+import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -37,7 +38,7 @@ public final class ArchiveTroubles {
     private final List<Trouble> troubles = new CopyOnWriteArrayList<>();
 
     /** Damaged files that were put aside, by stream. They are named until somebody removes them, also after a restart. */
-    private final Map<StreamId, List<String>> aside = new ConcurrentHashMap<>();
+    private final Map<StreamId, List<Path>> aside = new ConcurrentHashMap<>();
 
     /** Warnings of streams whose newest file may soon take no more events. */
     private final Map<StreamId, String> filling = new ConcurrentHashMap<>();
@@ -59,8 +60,8 @@ public final class ArchiveTroubles {
         return filling.values().stream().findAny().orElse("");
     }
 
-    /** Takes the names of a stream's damaged files that were put aside, as a look at its folder found them. */
-    public void putAside(StreamId stream, List<String> files) {
+    /** Takes the paths of a stream's damaged files that were put aside, as a look at its folder found them. */
+    public void putAside(StreamId stream, List<Path> files) {
         if (files.isEmpty()) {
             aside.remove(stream);
         } else {
@@ -73,10 +74,11 @@ public final class ArchiveTroubles {
         int count = aside.values().stream().mapToInt(List::size).sum();
         return aside.entrySet().stream()
                 .findAny()
-                .map(stream -> "the damaged file " + stream.getValue().get(0) + " of "
+                .map(stream -> "the damaged file " + stream.getValue().get(0).getFileName() + " of "
                         + stream.getKey().name()
                         + " was put aside" + (count > 1 ? ", and " + (count - 1) + " more" : "")
-                        + "; readers are told of a gap if events are missing; remove the file to end this warning")
+                        + "; readers are told of a gap if events are missing; remove the file "
+                        + stream.getValue().get(0).toAbsolutePath().normalize() + " to end this warning")
                 .orElse("");
     }
 

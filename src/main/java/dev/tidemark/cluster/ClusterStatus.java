@@ -3,6 +3,7 @@ package dev.tidemark.cluster;
 import dev.tidemark.backend.Health;
 import dev.tidemark.cluster.NodeStatus.State;
 import dev.tidemark.event.id.Problem;
+import dev.tidemark.tier.ClusterTier;
 import io.vertx.core.json.JsonArray;
 import io.vertx.core.json.JsonObject;
 import java.util.ArrayList;
@@ -137,8 +138,19 @@ final class ClusterStatus {
                         Stream.of(tier.trouble()))
                 .filter(trouble -> !trouble.isEmpty())
                 .findFirst()
-                .map("object storage is unreachable: "::concat)
+                .map(trouble -> "object storage is unreachable: " + trouble
+                        + (tier.trouble().isEmpty() ? nextUploads() : ""))
                 .orElse("");
+    }
+
+    /** Explains why object storage still counts as unreachable, though the asking node has just read from it. */
+    private String nextUploads() {
+        List<Integer> failing = shards(shard -> {
+            Health.Lags lags = lags(shard);
+            return lags != null && !lags.tierTrouble().isEmpty();
+        });
+        return "; it responds to a read now, but the last uploads of the shards " + failing
+                + " have failed, and are repeated within " + ClusterTier.UPLOAD_PAUSE_SECONDS_MAX + " s";
     }
 
     /** The reason why shards are still to move. */

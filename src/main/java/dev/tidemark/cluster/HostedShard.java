@@ -56,6 +56,11 @@ public final class HostedShard {
         return takeOver.waitsForTier();
     }
 
+    /** See {@link ShardHost#hasLeftPrimary}. */
+    boolean hasLeftPrimary() {
+        return takeOver.isOnLeftRun();
+    }
+
     /** See {@link ShardHost#isFenced}. */
     boolean isFenced() {
         return shard().isFenced() || takeOver.isOnLeftRun();

@@ -26,6 +26,8 @@ final class HostedShards {
     private static final long CLOSED_MS_MAX = 60_000;
     /** Pause after a failed start, before the shard gets its next epoch. */
     private static final long START_AGAIN_MS = 500;
+    /** That pause doubles up to this one while the node stays with an old primary, which only an operator or a failover ends. */
+    private static final long START_AGAIN_MS_MAX = 8_000;
     /** Time for which a flush counts. */
     private static final long FLUSHED_MS = 5_000;
     /** Pause after a preparation that failed. */
@@ -49,6 +51,12 @@ final class HostedShards {
     private final Map<Integer, Long> preparedEpochs = new HashMap<>();
     /** Shards in the pause after a failed start. */
     private final Set<Integer> pausing = new HashSet<>();
+
+    /** The last pause of each shard that has left this node's primary. */
+    private final Map<Integer, Long> backoffMs = new HashMap<>();
+
+    /** The last failure of a start, in words. */
+    private String failure = "";
 
     private long closedMs = CLOSED_MS_MIN;
     private long failedMs = Long.MIN_VALUE / 2;
@@ -108,7 +116,20 @@ final class HostedShards {
     }
 
     boolean failedLately() {
-        return nowMs() - failedMs < closedMs;
+        return nowMs() - failedMs < closedMs || pausing.stream().anyMatch(this::backsOff);
+    }
+
+    /** True during the pause of a shard that has left this node's primary. */
+    boolean backsOff(int shard) {
+        return pausing.contains(shard) && backoffMs.containsKey(shard);
+    }
+
+    /** The reason why the last start failed, while that keeps shards from this node or the next start is under way; else empty. */
+    String failure() {
+        if (!failedLately() && isCalm()) {
+            failure = "";
+        }
+        return failure;
     }
 
     /** Shards that are served here, with their epochs. */
@@ -206,12 +227,16 @@ final class HostedShards {
                     if (done.succeeded()) {
                         enter(shard, epoch, Stage.SERVING);
                         closedMs = CLOSED_MS_MIN;
+                        backoffMs.remove(shard);
+                        failure = failedLately() ? failure : "";
                     } else {
                         LOG.warn(
                                 "shard {} didn't start under epoch {}: {}",
                                 shard,
                                 epoch,
                                 done.cause().getMessage());
+                        failure = "shard " + shard + " didn't start: "
+                                + done.cause().getMessage();
                         failed(shard, epoch);
                     }
                     onChange.run();
@@ -225,7 +250,12 @@ final class HostedShards {
             closedMs = Math.min(CLOSED_MS_MAX, 2 * closedMs);
         }
         pausing.add(shard);
-        loop.schedule(START_AGAIN_MS, () -> pausing.remove(shard));
+        if (host.hasLeftPrimary(shard)) {
+            backoffMs.merge(shard, START_AGAIN_MS, (last, first) -> Math.min(START_AGAIN_MS_MAX, 2 * last));
+        } else {
+            backoffMs.remove(shard);
+        }
+        loop.schedule(backoffMs.getOrDefault(shard, START_AGAIN_MS), () -> pausing.remove(shard));
     }
 
     /**

@@ -25,6 +25,7 @@ import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
@@ -89,6 +90,9 @@ public final class LocalShards implements ShardHost {
 
     /** The last time at which a start of each shard has failed for want of the tier. Any thread reads. */
     private final Map<Integer, Long> gaveUpNs = new ConcurrentHashMap<>();
+
+    /** The shards whose last start has found that they have left this node's primary. */
+    private final Set<Integer> leftPrimary = ConcurrentHashMap.newKeySet();
 
     private volatile Probe probe = Probe.NONE;
 
@@ -316,12 +320,16 @@ public final class LocalShards implements ShardHost {
         long beganNs = clock.monotonicNs();
         Deployed shard = of(number, epoch);
         shard.started = true;
+        leftPrimary.remove(number);
         // A successor was prepared in the deployment of the interim server, which is about to end.
         return CallerContext.of(vertx)
                 .here(shard.prepared)
                 .transform(ended -> vertx.deployVerticle(shard))
                 .compose(deployed -> unlessStuck(shard, shard.call(server -> server.start(doubted, formats))))
                 .andThen((ready, failure) -> {
+                    if (failure != null && shard.server.hasLeftPrimary()) {
+                        leftPrimary.add(number);
+                    }
                     if (failure != null && shard.server.waitsForTier()) {
                         gaveUpNs.put(number, clock.monotonicNs());
                     } else if (failure == null) {
@@ -378,6 +386,11 @@ public final class LocalShards implements ShardHost {
         Long failedNs = gaveUpNs.get(number);
         return (shard != null && shard.server.waitsForTier())
                 || (failedNs != null && clock.monotonicNs() - failedNs < TimeUnit.MILLISECONDS.toNanos(WAITING_MS));
+    }
+
+    @Override
+    public boolean hasLeftPrimary(int number) {
+        return leftPrimary.contains(number);
     }
 
     @Override

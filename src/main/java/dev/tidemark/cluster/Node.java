@@ -93,6 +93,7 @@ public final class Node implements ShardMap {
     private Runnable cancelNext = () -> {};
 
     private volatile Picture picture;
+    private volatile String failedStart = "";
     private volatile @Nullable String clientUrl;
 
     public Node(Options options, ClusterTable table, ShardHost host, Probe probe, EventLoop loop, Clock clock) {
@@ -425,7 +426,9 @@ public final class Node implements ShardMap {
                 continue;
             }
             boolean ours = id.equals(turns.get(shard));
-            if ((ours || (!late && owners.ownerlessForMs(shard) >= TURN_MS)) && !hosted.has(shard)) {
+            if ((ours || (!late && owners.ownerlessForMs(shard) >= TURN_MS))
+                    && !hosted.has(shard)
+                    && !hosted.backsOff(shard)) {
                 late |= !ours;
                 assign(shard, id);
             }
@@ -533,6 +536,12 @@ public final class Node implements ShardMap {
 
     private void publish() {
         picture = Picture.of(id, options.url(), hosted.serving().keySet(), owners, members);
+        failedStart = hosted.failure();
+    }
+
+    /** See {@link HostedShards#failure}. */
+    String failedStart() {
+        return failedStart;
     }
 
     /** See {@link Picture#requireFormat}. */

@@ -124,6 +124,10 @@ public final class NodeAdmin implements ClusterAdmin {
         if (!node.fitness.isFit()) {
             faults.add(node.fitness.warning());
         }
+        String failedStart = node.failedStart();
+        if (!failedStart.isEmpty()) {
+            faults.add(failedStart);
+        }
         NodeLine line = view.members().stream()
                 .filter(member -> member.id().equals(view.me()))
                 .findFirst()

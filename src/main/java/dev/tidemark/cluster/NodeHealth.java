@@ -109,7 +109,7 @@ public final class NodeHealth implements Health {
             status = away.size() == node.shards() ? Status.FAILING : Status.WARNING;
             detail += "; no node that it reaches serves " + away;
         }
-        for (String warning : List.of(waiting(), trouble.get(), node.fitness.warning())) {
+        for (String warning : List.of(waiting(), trouble.get(), node.fitness.warning(), node.failedStart())) {
             if (!warning.isEmpty()) {
                 status = status == Status.OK ? Status.WARNING : status;
                 detail += "; " + warning;

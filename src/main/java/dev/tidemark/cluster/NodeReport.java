@@ -16,7 +16,7 @@ import java.util.TreeMap;
  * </pre>
  *
  * @param line newer than the one in the table, and also there without Redis
- * @param faults its failing checks and its {@link Fitness}, in words
+ * @param faults its failing checks, its {@link Fitness} and a start that has just failed, in words
  * @param shards those that it serves
  */
 record NodeReport(String id, String version, NodeLine line, List<String> faults, Map<Integer, Health.Lags> shards) {

@@ -92,6 +92,7 @@ record NodeStatus(
             case SILENT ->
                 contact != Contact.SILENT
                         ? "it responds, but writes no heartbeats: it may be cut off from Redis"
+                                + (faults.isEmpty() ? "" : "; " + String.join("; ", faults))
                         : line().url() + " doesn't respond: the node is paused, overloaded or cut off"
                                 + (member.isDead() ? ", and writes no heartbeats" : "");
             case UNFIT -> faults.isEmpty() ? "it takes no shards now; its log says why" : String.join("; ", faults);

@@ -59,6 +59,11 @@ public interface ShardHost {
         return false;
     }
 
+    /** True if the last start of a shard has failed because the shard has left this node's primary of Redis. */
+    default boolean hasLeftPrimary(int shard) {
+        return false;
+    }
+
     /** True if a served shard has an interim server. Asked at every heartbeat. */
     default boolean isInterim(int shard) {
         return false;

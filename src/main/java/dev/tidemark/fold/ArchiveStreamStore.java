@@ -132,7 +132,7 @@ public final class ArchiveStreamStore implements RecordStore, KeyNote.Store {
             throw new ArchiveException(
                     ArchiveException.Kind.IO,
                     "none of the " + absent + " streams that Redis knows was in the archive when the server started:"
-                            + " perhaps its disk wasn't mounted. Put it back and restart the server");
+                            + " the data directory is an older or partial copy, or a disk wasn't mounted. Put the archive back and restart the server");
         }
     }
 

@@ -100,6 +100,11 @@ public interface StripeAppender extends LiveLogReader {
      */
     record Quarantined(long moved, Position highest, Position last, boolean full) {}
 
+    /** The reason why Redis's responses to writes are held back; empty if none is known. */
+    default String delay() {
+        return "";
+    }
+
     /** Number of commands without an answer. */
     int inFlight();
 

@@ -8,6 +8,9 @@ import java.util.List;
 
 /** The tier of a cluster, for somebody who only reads it. Calls block. */
 public final class ClusterTier {
+    /** Longest pause before a shard repeats uploads that have failed. */
+    public static final int UPLOAD_PAUSE_SECONDS_MAX = 30;
+
     private static final int SHARDS_MAX = 256;
 
     private ClusterTier() {}

@@ -201,6 +201,7 @@ class StreamRecordsIT {
                     ArchiveException.class, () -> archive.stream(record).open());
             assertTrue(refused.getMessage().contains("restart the server"), refused.getMessage());
             assertFalse(archive.troubles().isEmpty());
+            assertTrue(archive.troubles().all().toString().contains("an older or partial copy"));
         }
     }
 

@@ -99,4 +99,33 @@ class ClusterStatusTest {
                         .getJsonArray("problems")
                         .getList());
     }
+
+    private static NodeStatus reporting(List<String> faults, String tierTrouble, boolean isDead) {
+        NodeLine line = NodeLine.of("1 http://a-00000001 accepting 0:1 - - -");
+        return new NodeStatus(
+                new ClusterView.Member("a-00000001", line, isDead),
+                Contact.REPORTED,
+                new NodeReport(
+                        "a-00000001", "1.0", line, faults, Map.of(0, new Health.Lags(false, 1, 2, tierTrouble))));
+    }
+
+    @Test
+    void aDrainThatIsRefusedAfterAnOutageOfTheTierNamesTheWait() {
+        NodeStatus failed = reporting(List.of(), "refused", false);
+        List<NodeStatus> nodes = List.of(failed, node("b-00000002", "accepting 1:1 - - -"));
+        assertEquals(
+                "object storage is unreachable: refused; it responds to a read now, but the last uploads of the shards [0]"
+                        + " have failed, and are repeated within 30 s",
+                status(failed, nodes.get(1)).whyNoDrain(failed));
+        ClusterStatus during = new ClusterStatus(
+                new ClusterView("a-00000001", 2, List.of(), 0), nodes, new ClusterStatus.TierLook(null, "refused"));
+        assertEquals("object storage is unreachable: refused", during.whyNoDrain(failed));
+    }
+
+    @Test
+    void aNodeWithoutHeartbeatsThatRespondsIsShownWithItsOwnFaults() {
+        assertEquals(
+                "it responds, but writes no heartbeats: it may be cut off from Redis; shard 0 didn't start",
+                reporting(List.of("shard 0 didn't start"), "", true).fault());
+    }
 }

@@ -259,6 +259,29 @@ class NodeTest {
         assertWithin(0, cluster.servedAfterMs());
     }
 
+    @ParameterizedTest
+    @ValueSource(ints = {1, 2})
+    void nodesOnAnOldPrimaryBackOffAndSayWhy(int nodes) {
+        for (int i = 0; i < nodes; i++) {
+            cluster.add();
+            cluster.nodes.get(i).isOnOldPrimary = true;
+        }
+        cluster.pass(30_000);
+        int before = cluster.starts();
+        for (int second = 0; second < 80; second++) {
+            cluster.pass(1_000);
+            assertTrue(cluster.nodes.stream()
+                    .anyMatch(one -> one.node.failedStart().endsWith("didn't start: another primary")));
+        }
+        assertTrue(cluster.starts() - before <= 10 * nodes * cluster.shards, cluster.starts() - before + " starts");
+
+        cluster.nodes.forEach(one -> one.isOnOldPrimary = false);
+        assertWithin(10_000, cluster.servedAfterMs());
+        cluster.settle();
+        cluster.pass(10_000);
+        cluster.nodes.forEach(one -> assertEquals("", one.node.failedStart()));
+    }
+
     @Test
     void aNodeWithAFullDiskGivesItsShardsAwayUntilItHasRoom() {
         start(3);

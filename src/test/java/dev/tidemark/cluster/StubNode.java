@@ -41,6 +41,7 @@ final class StubNode implements ShardHost {
 
     boolean diskFull;
     boolean isInterim;
+    boolean isOnOldPrimary;
     boolean paused;
 
     boolean dead;
@@ -122,6 +123,11 @@ final class StubNode implements ShardHost {
         return isInterim;
     }
 
+    @Override
+    public boolean hasLeftPrimary(int shard) {
+        return isOnOldPrimary;
+    }
+
     void leave() {
         leaving = true;
         node.leave().onSuccess(left -> {
@@ -172,6 +178,9 @@ final class StubNode implements ShardHost {
     public Future<Void> start(int shard, long epoch, boolean doubted) {
         starts++;
         return after(startMs + random.nextInt(100), false).compose(due -> {
+            if (isOnOldPrimary) {
+                return Future.failedFuture("another primary");
+            }
             Server before = cluster.claims.getOrDefault(shard, new Server(0));
             if (before.epoch >= epoch) {
                 return Future.failedFuture("the shard has a later owner");

@@ -10,6 +10,7 @@ import dev.tidemark.livelog.RedisProcess;
 import dev.tidemark.support.ServerProcess;
 import dev.tidemark.support.Signals;
 import dev.tidemark.support.Waiting;
+import dev.tidemark.support.build.Nightly;
 import dev.tidemark.support.client.Api;
 import dev.tidemark.support.load.Ledger;
 import dev.tidemark.support.load.NumberedWriter;
@@ -190,6 +191,24 @@ class FailoverIT {
         ServerProcess server = ServerProcess.launch(data.resolve(prefix), environment, List.of(), "--redis", url);
         toClose.add(0, server);
         return server;
+    }
+
+    @Test
+    @Nightly
+    void anAppendThatWaitsInVainNamesTheStalledReplica() throws Exception {
+        RedisProcess primary = opened(RedisProcess.start());
+        RedisProcess replica = opened(RedisProcess.start("--replicaof", "127.0.0.1", Integer.toString(primary.port())));
+        awaitInfo(replica, "replication", "master_link_status:up");
+        ServerProcess server = launch("stalled", 1, "redis://127.0.0.1:" + primary.port());
+        server.awaitReady();
+        Waiting.await().until(() -> server.api().append(STREAM, List.of("1")).status() == 201);
+        Signals.send("STOP", replica.pid());
+        try {
+            Api.Answer refused = server.api().append(STREAM, List.of("2"));
+            assertTrue(refused.text().contains("didn't answer in time: Redis has 0 of 1 replicas"), refused::text);
+        } finally {
+            Signals.send("CONT", replica.pid());
+        }
     }
 
     private RedisProcess opened(RedisProcess process) {

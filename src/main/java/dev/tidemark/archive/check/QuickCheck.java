@@ -82,7 +82,7 @@ public final class QuickCheck {
                 .filter(name -> name.contains(RollFiles.SUFFIX + ArchiveFolder.DAMAGED))
                 .sorted()
                 .toList();
-        troubles.putAside(stream, aside);
+        troubles.putAside(stream, aside.stream().map(folder.path()::resolve).toList());
         Look from = before.goesOnWith(cycles) ? before : Look.NONE;
         Map<String, String> wrong = new TreeMap<>();
         Look now = run(from, changed, cycles, proven, wrong);

@@ -494,12 +494,16 @@ public final class AppendQueue {
             if (context.sinceMs(append.sinceNs) <= (append.refusedForNow ? waitMs : answerMs)) {
                 break;
             }
-            append.fail(
-                    append.refusedForNow
-                            ? notReady(append, why)
-                            : Problem.unavailable(Stored.UNKNOWN, "the live log didn't answer in time"));
+            append.fail(append.refusedForNow ? notReady(append, why) : unanswered());
         }
         producers.expire(loop.openMsMax(), answerMs + roomMs, context.clock.monotonicNs());
+    }
+
+    private Problem unanswered() {
+        StripeAppender redis = loop.appender();
+        String why = redis == null ? "" : redis.delay();
+        return Problem.unavailable(
+                Stored.UNKNOWN, "the live log didn't answer in time" + (why.isEmpty() ? "" : ": " + why));
     }
 
     private static Problem notReady(PendingAppend append, String why) {

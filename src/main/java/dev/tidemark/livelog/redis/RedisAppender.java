@@ -66,6 +66,11 @@ final class RedisAppender extends RedisRanges implements StripeAppender {
     }
 
     @Override
+    public String delay() {
+        return link.delay();
+    }
+
+    @Override
     public NewEntries entries(StripeId stripe, List<Event> events, long packedBefore) {
         BooleanSupplier allowed = mayPackLong != null && events.size() > PLAIN_EVENTS_MAX ? mayPackLong : mayPack;
         return events.size() >= NewEntries.PACKED_MIN && allowed.getAsBoolean()

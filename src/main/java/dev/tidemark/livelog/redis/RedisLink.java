@@ -276,6 +276,11 @@ public final class RedisLink {
         return send(request, bytes, false);
     }
 
+    /** See {@link Replicas#delay}. */
+    String delay() {
+        return replicas == null ? "" : replicas.delay();
+    }
+
     /** Sends a write like {@link #send(Request, long)}, and answers when as many replicas have it as must. */
     Future<@Nullable Response> write(Request request, long bytes) {
         Replicas wanted = replicas;

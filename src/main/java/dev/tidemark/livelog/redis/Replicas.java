@@ -245,6 +245,11 @@ public final class Replicas {
         return new LiveLogException(kind, lack());
     }
 
+    /** Names the lack from the first count on that finds too few replicas, while writes still wait for them; else empty. */
+    String delay() {
+        return lackingSinceNs == null ? "" : lack();
+    }
+
     private String lack() {
         return "Redis has " + counted + " of " + wanted + " replicas (redis.replicas)"
                 + (mayBeCutOff() ? ", and " + CUT_OFF : "")

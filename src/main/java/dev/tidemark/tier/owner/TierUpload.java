@@ -7,6 +7,7 @@ import dev.tidemark.event.id.Problem;
 import dev.tidemark.event.id.StreamId;
 import dev.tidemark.event.settings.StreamSettings;
 import dev.tidemark.runtime.Clock;
+import dev.tidemark.tier.ClusterTier;
 import dev.tidemark.tier.ProgressLog;
 import dev.tidemark.tier.SideBySide;
 import dev.tidemark.tier.StopMark;
@@ -57,7 +58,7 @@ public final class TierUpload {
     private static final int FAILURES_MAX = 16;
 
     private static final long RETRY_NS_MIN = 1_000_000_000L;
-    private static final long RETRY_NS_MAX = 30_000_000_000L;
+    private static final long RETRY_NS_MAX = ClusterTier.UPLOAD_PAUSE_SECONDS_MAX * 1_000_000_000L;
 
     private final TierObjects objects;
     private final Sources sources;

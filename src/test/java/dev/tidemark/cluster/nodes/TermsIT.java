@@ -297,6 +297,9 @@ class TermsIT {
                 });
         assertFalse(serves(first));
         assertTrue(first.log().stream().anyMatch(line -> line.contains("has gone on with another primary")));
+        for (String path : List.of("/health/ready", "/v1/cluster")) {
+            Waiting.await(path).until(() -> first.api().get(path).text().contains("has gone on with another primary"));
+        }
         awaitServes(second);
     }
 

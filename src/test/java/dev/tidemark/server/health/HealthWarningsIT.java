@@ -73,6 +73,7 @@ class HealthWarningsIT {
             Command.against(server.url(), "verify").succeeded();
             String detail = awaitCheck(server.api(), "disk", "warning").getString("detail");
             assertTrue(detail.contains("20250101F.cq4.damaged of orders was put aside"), detail);
+            assertTrue(detail.contains("remove the file " + file.resolveSibling("20250101F.cq4.damaged")), detail);
         }
     }
 }
