@@ -30,6 +30,7 @@ groups:
           summary: "{{ $labels.instance }} has no connection to Redis"
           description: "Nothing can be appended. /health/ready says why."
           runbook: "docs/alerts.md#tidemarkredisdown"
+          on_call: "docs/on-call.md#appends-are-refused"
 
       - alert: TidemarkFoldLags
         expr: tidemark_fold_lag_seconds > 300
@@ -40,6 +41,7 @@ groups:
           summary: "{{ $labels.instance }} hasn't archived events for {{ $value | humanizeDuration }}"
           description: "Nothing is lost, but Redis fills up. /health/ready says why folds fail."
           runbook: "docs/alerts.md#tidemarkfoldlags"
+          on_call: "docs/on-call.md#the-disk-fills"
 
       - alert: TidemarkDiskFullWithinADay
         expr: predict_linear(tidemark_disk_free_bytes[6h], 86400) < 0
@@ -50,6 +52,7 @@ groups:
           summary: "The archive's disk of {{ $labels.instance }} will be full within a day"
           description: "Appends are refused shortly before that. Make room, or set archive_max_age or archive_max_bytes for large streams."
           runbook: "docs/alerts.md#tidemarkdiskfullwithinaday"
+          on_call: "docs/on-call.md#the-disk-fills"
 
       - alert: TidemarkAppendsRefused
         expr: sum by (instance, reason) (rate(tidemark_append_refused_total[5m])) > 0
@@ -60,6 +63,7 @@ groups:
           summary: "{{ $labels.instance }} refuses appends: {{ $labels.reason }}"
           description: "Clients are told to try again later. /health/ready says what is missing."
           runbook: "docs/alerts.md#tidemarkappendsrefused"
+          on_call: "docs/on-call.md#appends-are-refused"
 
       - alert: TidemarkClientMemoryShort
         expr: rate(tidemark_client_memory_refusals_total[5m]) + rate(tidemark_client_memory_disconnects_total[5m]) > 0
@@ -79,6 +83,7 @@ groups:
           summary: "{{ $value | humanize }} entries of adopted streams went away before {{ $labels.instance }} had read them"
           description: "Producers trim too soon, or the server was away for longer than the margin. `tidemark streams show NAME` tells how much is missing."
           runbook: "docs/alerts.md#tidemarkadoptedeventslost"
+          on_call: "docs/on-call.md#a-reader-reports-a-gap"
 
   # These figures are there only for streams with consumer groups.
   - name: tidemark-groups
@@ -92,6 +97,7 @@ groups:
           summary: "Group {{ $labels.group }} of {{ $labels.stream }} is {{ $value | humanizeDuration }} behind"
           description: "Its consumers have stopped or are too slow, waiting jobs fill a limit, or it works through history. `tidemark groups show` names the consumers and the limit."
           runbook: "docs/alerts.md#tidemarkgroupbehind"
+          on_call: "docs/on-call.md#a-group-is-behind"
 
       - alert: TidemarkGroupStuck
         expr: max by (stream, group) (tidemark_group_oldest_pending_seconds) > 600
@@ -102,6 +108,7 @@ groups:
           summary: "Group {{ $labels.group }} of {{ $labels.stream }} has a pending event that is {{ $value | humanizeDuration }} old"
           description: "A handler hangs or keeps failing, or no worker runs. `tidemark groups show` names the consumers that have pending events."
           runbook: "docs/alerts.md#tidemarkgroupstuck"
+          on_call: "docs/on-call.md#a-group-is-behind"
 
       - alert: TidemarkGroupDeadLetters
         expr: max by (stream, group) (tidemark_group_dead_events) > 0
@@ -111,6 +118,7 @@ groups:
           summary: "Group {{ $labels.group }} of {{ $labels.stream }} has {{ $value }} dead letters"
           description: "The console shows them. Mend the cause, then run `tidemark groups retry`."
           runbook: "docs/alerts.md#tidemarkgroupdeadletters"
+          on_call: "docs/on-call.md#a-group-is-behind"
 
       - alert: TidemarkGroupMissedEvents
         expr: sum by (stream, group) (increase(tidemark_group_missed_events_total[10m])) > 0
@@ -120,6 +128,7 @@ groups:
           summary: "Group {{ $labels.group }} of {{ $labels.stream }} has missed events"
           description: "Retention removed them before the group was done with them, or they were lost."
           runbook: "docs/alerts.md#tidemarkgroupmissedevents"
+          on_call: "docs/on-call.md#a-group-is-behind"
 
   # These figures are there only with tier.url, or in a cluster.
   - name: tidemark-tier-and-cluster
@@ -161,8 +170,9 @@ groups:
           severity: critical
         annotations:
           summary: "{{ $labels.instance }} finds no node for {{ $value }} shards"
-          description: "Requests for their streams get 503. The logs of the nodes say why the shards don't start."
+          description: "Requests for their streams get 503. `tidemark cluster status` says why the shards don't start."
           runbook: "docs/alerts.md#tidemarkshardsaway"
+          on_call: "docs/on-call.md#a-shard-has-no-owner"
 
       - alert: TidemarkInterimOwner
         expr: tidemark_cluster_shards_interim > 0
@@ -173,6 +183,7 @@ groups:
           summary: "{{ $labels.instance }} serves {{ $value }} shards without their archives"
           description: "Older events can't be read, nothing is trimmed, and Redis fills up."
           runbook: "docs/alerts.md#tidemarkinterimowner"
+          on_call: "docs/on-call.md#a-shard-has-no-owner"
 
       - alert: TidemarkNodeDrained
         expr: tidemark_cluster_drained > 0

@@ -3,6 +3,7 @@ package dev.tidemark.manual;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import dev.tidemark.backend.Runbook;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -68,6 +69,26 @@ class LinksTest {
                 .map(found -> Path.of(found.group()))
                 .toList();
         assertTrue(!named.isEmpty() && named.stream().allMatch(Files::exists), named::toString);
+    }
+
+    @Test
+    void healthChecksAndAlertsNameSectionsThatExist() {
+        List<String> ofChecks = Page.of("docs/monitoring.md").names("check", 0).stream()
+                .map(Runbook::of)
+                .toList();
+        List<String> ofAlerts = Pattern.compile("on_call: \"(.*)\"")
+                .matcher(Page.of("docs/monitoring/alerts.yaml").text())
+                .results()
+                .map(found -> found.group(1))
+                .toList();
+        assertTrue(ofAlerts.contains(Runbook.REFUSED), ofAlerts::toString);
+        Page top = Page.of("README.md");
+        assertEquals(
+                List.of(),
+                Stream.of(ofChecks, ofAlerts, List.of(Runbook.CLOCK))
+                        .flatMap(List::stream)
+                        .filter(link -> !leadsSomewhere(top, link))
+                        .toList());
     }
 
     private static List<String> links(Page page) {
