@@ -10,7 +10,8 @@ import java.util.function.LongSupplier;
  * Shrinks the windows when Redis is too full: folded events are trimmed, oldest first over all streams, whatever the windows say. Nobody
  * knows beforehand how much that frees. So one bound for all streams moves from the oldest live event towards now, a part of the way at
  * each look, until Redis has room again. If nothing old is left to trim, or too little time, acceptance windows end early for the streams
- * that hold most, so that their events can be folded and trimmed too. One thread makes the looks; any thread may call the rest.
+ * that hold most, so that their events can be folded and trimmed too. If the disk of our own Redis is short, all folded events
+ * are trimmed in one step, so that Redis needs to write its files anew only once. One thread makes the looks; any thread may call the rest.
  */
 public final class MemoryPressure implements TrimBounds {
     /** Share of the mark at which pressure ends. Below 1, so that pressure doesn't come and go with every event. */
@@ -34,6 +35,8 @@ public final class MemoryPressure implements TrimBounds {
     private volatile boolean on;
     private volatile String trouble = "";
     private volatile long cutMs;
+    private volatile DiskPressure disk = DiskPressure.NONE;
+    private volatile long diskCutMs;
     private volatile Usage usage = new Usage(0, 0, 0);
 
     /**
@@ -78,16 +81,27 @@ public final class MemoryPressure implements TrimBounds {
     @Override
     public Bounds of(StreamSettings settings, long nowMs) {
         Bounds wanted = windows.of(settings, nowMs);
-        long cut = cutMs;
+        long cut = Math.max(cutMs, disk == DiskPressure.NONE ? 0 : diskCutMs);
         return cut == 0
                 ? wanted
                 : new Bounds(
                         wanted.keepEvents(), wanted.keepBytes(), Position.max(wanted.keepFrom(), new Position(cut, 0)));
     }
 
-    /** True if Redis is too full. Folded events are then trimmed early, and all others are folded at once. */
+    /** True if Redis is too full for its memory or its disk. Folded events are then trimmed early, and all others are folded at once. */
     public boolean isOn() {
-        return on;
+        return on || disk == DiskPressure.REFUSING;
+    }
+
+    /** True if folded events are trimmed early. */
+    boolean trimsEarly() {
+        return on || disk != DiskPressure.NONE;
+    }
+
+    /** Takes the result of a look at the disk. The bound moves only then, so that a busy stream isn't trimmed for each event. */
+    public void diskIs(DiskPressure pressure) {
+        diskCutMs = clock.wallMs();
+        disk = pressure;
     }
 
     /** The use of Redis's memory at the last look. */

@@ -142,10 +142,11 @@ public final class RetentionVerticle extends VerticleBase implements FoldRequest
             if (answered.succeeded()) {
                 pressure.look(answered.result(), this::oldestFoldedMs);
             }
-            if (foldsAtOnce.getAsBoolean()) {
+            boolean isPressed = pressure.trimsEarly() || foldsAtOnce.getAsBoolean();
+            if (isPressed) {
                 lookAtUnchanged();
             }
-            boolean calm = answered.succeeded() && answered.result().maxBytes() == 0 && !foldsAtOnce.getAsBoolean();
+            boolean calm = answered.succeeded() && answered.result().maxBytes() == 0 && !isPressed;
             long pauseMs = answered.succeeded() && pressure.isAwaited ? BEAT_MS : MEMORY_LOOK_MS;
             Beats.next(context, calm ? MEMORY_LOOK_MS_UNLIMITED : pauseMs, this::lookAtMemory);
         });
@@ -172,7 +173,7 @@ public final class RetentionVerticle extends VerticleBase implements FoldRequest
         for (LiveStream stream : liveLogs.next()) {
             if (stream.snapshot(0).isOpen()) {
                 open.add(stream);
-            } else if (pressure.isOn() && closed++ < CLOSED_A_LOOK) {
+            } else if (pressure.trimsEarly() && closed++ < CLOSED_A_LOOK) {
                 round.lookIn(stream, 0);
             }
         }

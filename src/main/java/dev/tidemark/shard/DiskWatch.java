@@ -6,6 +6,7 @@ import dev.tidemark.archive.data.DiskReserve;
 import dev.tidemark.backend.Health.Status;
 import dev.tidemark.event.Limits;
 import dev.tidemark.livelog.process.AppendOnlyFile;
+import dev.tidemark.retention.DiskPressure;
 import java.io.File;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -23,7 +24,8 @@ import org.slf4j.LoggerFactory;
 /**
  * Watches the disks that the server needs: their free room, and whether they can be written. The fold itself asks for room before each
  * slice and stops in time; this class reports that, and warns before. Appends are refused early, while there is still room for the files of
- * our own Redis and of the fold, because Redis would end on a full disk. {@link #look} blocks and runs on a worker, one at a time. Any
+ * our own Redis and of the fold, because Redis would end on a full disk. Shortly before that, {@link #pressure} asks for early
+ * trims, and Redis writes its files anew without the trimmed events. {@link #look} blocks and runs on a worker, one at a time. Any
  * thread may call the rest.
  */
 public final class DiskWatch {
@@ -50,6 +52,14 @@ public final class DiskWatch {
 
     private static final long SHRINK_BYTES = 4 << 20;
 
+    /** Free bytes on top of the needed ones below which early trims begin. A quarter of Redis's files is added, which take time to write. */
+    private static final long SHORT_BYTES = 2 * RELIEF_BYTES;
+    /** Number of looks without early trims, after which new ones are logged again. */
+    private static final int CALM_LOOKS = 600;
+
+    private static final String REMEDY = "enlarge the disk, remove other files from it, or delete streams"
+            + " ('tidemark streams list --sort size' shows the largest)";
+
     private static final int FILES_NAMED = 5;
 
     private final Path data;
@@ -69,6 +79,8 @@ public final class DiskWatch {
     /** Free bytes on that disk with which appends and folds go on. */
     private volatile long archiveNeededBytes = FOLD_BYTES_MIN + RELIEF_BYTES;
 
+    private volatile DiskPressure pressure = DiskPressure.NONE;
+
     /** The kind of the file systems, which is found out at the first look. */
     private @Nullable State place;
 
@@ -78,6 +90,7 @@ public final class DiskWatch {
     private int shrunkLooks = SHRINK_LOOKS;
 
     private long shrunkBytes;
+    private int calmLooks = CALM_LOOKS;
 
     /** State of the disks. */
     public record State(Status status, String detail) {
@@ -164,6 +177,11 @@ public final class DiskWatch {
         return last.status() == Status.FAILING ? last.detail() : "";
     }
 
+    /** The need for early trims at the last look. There is none for an external Redis, whose files aren't on our disk. */
+    public DiskPressure pressure() {
+        return pressure;
+    }
+
     /** Free bytes on the disk of the archives. */
     public long archiveFreeBytes() {
         return archiveFreeBytes;
@@ -213,26 +231,65 @@ public final class DiskWatch {
             refusing = free < (refusing ? needed + RELIEF_BYTES : needed);
             // Two disks of one size pass for the same one, which only brings compactions forward.
             archiveNeededBytes = (space.totalBytes() == archiveTotalBytes ? needed : FOLD_BYTES_MIN) + RELIEF_BYTES;
+            press(file, free, free - needed, rewriteBytes);
             shrinkIfDue(file, free, rewriteBytes);
             String trouble = "the disk of " + file.directory() + " is nearly full: " + (free >> 20)
                     + " MiB are free, and " + (needed >> 20) + " MiB are kept for the files of Redis and the archive;"
-                    + " appends go on when " + ((needed + RELIEF_BYTES) >> 20) + " MiB are free";
+                    + " appends go on when " + ((needed + RELIEF_BYTES) >> 20) + " MiB are free. "
+                    + remedy(rewriteBytes);
             room.accept(refusing ? 0 : (free - needed + APPEND_BYTES_MIN) / COPIES, trouble);
             return refusing ? new State(Status.FAILING, "appends are refused: " + trouble) : new State(Status.OK, "");
         } catch (IOException e) {
+            pressure = DiskPressure.NONE;
             room.accept(Long.MAX_VALUE, "");
             return new State(Status.FAILING, file.directory() + " can't be looked at: " + e);
         }
     }
 
+    private static String remedy(long rewriteBytes) {
+        return rewriteBytes < SHRINK_BYTES
+                ? "To make room, " + REMEDY
+                : "Redis's files have " + (rewriteBytes >> 20) + " MiB, and shrink by themselves once their events are"
+                        + " archived, and with tier.required uploaded. If this lasts, " + REMEDY;
+    }
+
+    /** Asks for early trims while room is short, unless Redis's files are too small to matter. */
+    private void press(AppendOnlyFile file, long freeBytes, long spareBytes, long rewriteBytes) {
+        if (rewriteBytes < SHRINK_BYTES || spareBytes >= SHORT_BYTES + rewriteBytes / 4) {
+            pressure = DiskPressure.NONE;
+            calmLooks = Math.min(CALM_LOOKS, calmLooks + 1);
+            return;
+        }
+        if (calmLooks == CALM_LOOKS) {
+            LOG.warn(
+                    "the disk of {} is short: archived events are trimmed from Redis early, and Redis writes its files"
+                            + " anew. These have {} MiB, and {} MiB are free",
+                    file.directory(),
+                    rewriteBytes >> 20,
+                    freeBytes >> 20);
+        }
+        calmLooks = 0;
+        pressure = refusing ? DiskPressure.REFUSING : DiskPressure.SHORT;
+    }
+
     /** Deleted and trimmed events stay in Redis's files until these are written anew. The new file is no larger than Redis's memory. */
     private void shrinkIfDue(AppendOnlyFile file, long freeBytes, long rewriteBytes) {
-        shrunkLooks = refusing ? shrunkLooks + 1 : SHRINK_LOOKS;
+        boolean isWanted = refusing || pressure != DiskPressure.NONE;
+        shrunkLooks = isWanted ? Math.min(SHRINK_LOOKS, shrunkLooks + 1) : SHRINK_LOOKS;
         long usedBytes = redisBytes.getAsLong();
         long heldBytes = usedBytes == 0 ? rewriteBytes : usedBytes;
         boolean holdsLess = heldBytes + SHRINK_BYTES <= Math.max(shrunkBytes, rewriteBytes);
-        boolean fits = freeBytes >= Math.min(heldBytes, rewriteBytes) + DiskReserve.GROWTH_BYTES;
-        if (refusing && fits && shrunkLooks >= (holdsLess ? SHRINK_LOOKS_MIN : SHRINK_LOOKS)) {
+        boolean halves = heldBytes + Math.max(heldBytes, SHRINK_BYTES) <= rewriteBytes;
+        // A small file that replaces a large one may use the room that is kept for deletions, because it gives back
+        // more.
+        long keptBytes = halves
+                ? Math.min(DiskReserve.GROWTH_BYTES, DiskReserve.COMPACTION_BYTES + heldBytes)
+                : DiskReserve.GROWTH_BYTES;
+        boolean fits = freeBytes >= Math.min(heldBytes, rewriteBytes) + keptBytes;
+        boolean isDue = refusing
+                ? shrunkLooks >= (holdsLess ? SHRINK_LOOKS_MIN : SHRINK_LOOKS)
+                : isWanted && halves && shrunkLooks >= SHRINK_LOOKS_MIN;
+        if (fits && isDue) {
             shrunkLooks = 0;
             shrunkBytes = heldBytes;
             file.shrink();
@@ -254,7 +311,7 @@ public final class DiskWatch {
             return new State(
                     Status.FAILING,
                     "only " + room + "; " + who + " needs " + (FOLD_BYTES_MIN >> 20)
-                            + " MiB, and goes on when there are more");
+                            + " MiB, and goes on when there are more. To make room, " + REMEDY);
         }
         return free < WARN_BYTES && free < space.totalBytes() / 2
                 ? new State(

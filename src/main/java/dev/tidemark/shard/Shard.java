@@ -367,7 +367,7 @@ public final class Shard {
                 .onSuccess(deployed::accept)
                 .compose(running -> sources.deploy(adoption, deployed))
                 .compose(running -> work.every(
-                        BackgroundWork.OFTEN_MS, "the disk can't be looked at", () -> work.onWorker(disk::look)))
+                        BackgroundWork.OFTEN_MS, "the disk can't be looked at", () -> work.onWorker(this::lookAtDisk)))
                 .compose(looked -> storage.firstLook())
                 .compose(looked -> ids.firstReservation())
                 .map(this);
@@ -620,6 +620,11 @@ public final class Shard {
         if (stream != null) {
             sources.archived(stream, watermark);
         }
+    }
+
+    private void lookAtDisk() {
+        disk.look();
+        pressure.diskIs(disk.pressure());
     }
 
     private Future<MemoryPressure.Usage> redisMemory() {

@@ -114,4 +114,17 @@ class MemoryPressureTest {
                 Position.ZERO.seq(),
                 pressure.of(StreamSettings.DEFAULT, clock.wallMs()).keepFrom().seq());
     }
+
+    @Test
+    void aShortDiskTrimsAllThatIsFoldedAndHurriesFoldsOnlyWhileAppendsAreRefused() {
+        pressure.diskIs(DiskPressure.SHORT);
+        look(used(10), clock.wallMs() - HOUR_MS);
+        assertEquals(clock.wallMs(), keepFromMs());
+        assertFalse(pressure.isOn());
+        assertEquals(Long.MAX_VALUE, provisionalMax);
+        pressure.diskIs(DiskPressure.REFUSING);
+        assertTrue(pressure.isOn());
+        pressure.diskIs(DiskPressure.NONE);
+        assertEquals(windowMs(), keepFromMs());
+    }
 }

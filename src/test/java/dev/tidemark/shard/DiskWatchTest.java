@@ -8,6 +8,8 @@ import dev.tidemark.archive.ArchiveTroubles;
 import dev.tidemark.backend.Health.Status;
 import dev.tidemark.event.Limits;
 import dev.tidemark.livelog.process.AppendOnlyFile;
+import dev.tidemark.retention.DiskPressure;
+import dev.tidemark.support.LogLines;
 import java.io.IOException;
 import java.io.RandomAccessFile;
 import java.nio.file.Path;
@@ -95,6 +97,52 @@ class DiskWatchTest {
         assertEquals(2, rewrites);
     }
 
+    @Test
+    void trimsBeginBeforeRefusalsAndTheRewriteWaitsForThem() throws IOException {
+        sized(data.resolve("appendonly.aof.1.incr.aof"), 20);
+        redisBytes = 22 * MIB;
+        DiskWatch watch = watch(true);
+        look(watch, 160);
+        assertEquals(DiskPressure.NONE, watch.pressure());
+
+        IntStream.range(0, 20).forEach(i -> look(watch, 140));
+        assertEquals(DiskPressure.SHORT, watch.pressure());
+        assertTrue(leftBytes > 0);
+        assertEquals(0, rewrites, "nothing was trimmed, as when tier.required waits for uploads");
+        redisBytes = 2 * MIB;
+        look(watch, 140);
+        assertEquals(1, rewrites);
+
+        look(watch, 110);
+        assertEquals(DiskPressure.REFUSING, watch.pressure());
+        assertTrue(trouble.contains("Redis's files have 20 MiB, and shrink by themselves"), trouble);
+        sized(data.resolve("appendonly.aof.1.incr.aof"), 1);
+        look(watch, 110);
+        assertEquals(DiskPressure.NONE, watch.pressure(), "trims would free nothing");
+        assertTrue(trouble.contains("MiB are free. To make room, enlarge the disk"), trouble);
+    }
+
+    @Test
+    void aSmallFileReplacesALargeOneAlsoOnADiskTooFullForFolds() throws IOException {
+        sized(data.resolve("appendonly.aof.1.incr.aof"), 100);
+        redisBytes = 3 * MIB;
+        DiskWatch watch = watch(true);
+        look(watch, 10);
+        assertEquals(0, rewrites);
+        look(watch, 20);
+        assertEquals(1, rewrites);
+    }
+
+    @Test
+    void earlyTrimsThatComeAndGoAreLoggedOnce() throws IOException {
+        sized(data.resolve("appendonly.aof.1.incr.aof"), 20);
+        DiskWatch watch = watch(true);
+        try (LogLines log = new LogLines()) {
+            IntStream.range(0, 2_000).forEach(i -> look(watch, i % 10 == 0 ? 140 : 1_000));
+            assertEquals(1, log.with(data + " is short").size());
+        }
+    }
+
     private static void sized(Path path, long mib) throws IOException {
         try (RandomAccessFile file = new RandomAccessFile(path.toFile(), "rw")) {
             file.setLength(mib * MIB);
@@ -106,6 +154,7 @@ class DiskWatchTest {
         DiskWatch watch = watch(false);
         look(watch, 10);
         assertEquals(-1, leftBytes);
+        assertEquals(DiskPressure.NONE, watch.pressure());
         assertEquals(Status.FAILING, watch.state().status(), "but folds stop");
     }
 

@@ -41,7 +41,7 @@ public record AppendOnlyFile(Path directory, long maxmemory, Runnable rewriter) 
 
     /** Makes Redis write its files anew, because they still hold trimmed events. By itself Redis does that only when the files grow. */
     public void shrink() {
-        LOG.info("Redis is asked to write its files anew, since the disk is nearly full");
+        LOG.debug("Redis is asked to write its files anew, since the disk is nearly full");
         rewriter.run();
     }
 }
