@@ -20,6 +20,7 @@ public final class Connections {
     private static final int UNUSED_PART = 32;
 
     public final ConnectionMemory memory;
+    public final RefusalLog refusals;
 
     private final int max;
     private final AtomicInteger open = new AtomicInteger();
@@ -38,9 +39,10 @@ public final class Connections {
     /**
      * @param max greatest number of connections, all edges together
      * @param memory outside the heap, for bytes that wait at the connections
-     *
+     * @param refusals one for all ports of the process
      */
-    public Connections(int max, ConnectionMemory memory) {
+    public Connections(int max, ConnectionMemory memory, RefusalLog refusals) {
+        this.refusals = refusals;
         this.max = max;
         this.memory = memory;
     }

@@ -176,6 +176,7 @@ public final class HttpEdge extends VerticleBase {
     private void connected(HttpConnection connection) {
         ClientConnection peer = new ClientConnection(connection, connections, options.timeouts(), clock);
         if (!connections.admits(peer.channel, peers.values(), clock.monotonicNs()) && !makesRoom()) {
+            connections.refusals.connectionRefused();
             var unused = peer.channel.close();
             return;
         }

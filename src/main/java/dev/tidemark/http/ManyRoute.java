@@ -140,6 +140,7 @@ final class ManyRoute {
         }
         JsonOut json = new JsonOut(PART_BYTES * outcomes.size());
         if (failed.isEmpty() || shared) {
+            failed.forEach(part -> exchange.noteFailure(part.problem()));
             figures.liveAcks.add(clock.monotonicNs() - beganNs);
             exchange.json(
                     !failed.isEmpty() ? 207 : allDuplicates ? 200 : 201,

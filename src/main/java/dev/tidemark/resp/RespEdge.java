@@ -118,6 +118,7 @@ public final class RespEdge extends VerticleBase {
                 parts.cursors,
                 parts.blocked,
                 parts.limits,
+                parts.connections.refusals,
                 loop,
                 parts.clock));
         ofEdge = new RespConnection.OfEdge(
@@ -171,6 +172,7 @@ public final class RespEdge extends VerticleBase {
             return;
         }
         if (!parts.connections.admits(connection.channel(), clients, parts.clock.monotonicNs())) {
+            parts.connections.refusals.connectionRefused();
             connection.refuse(ErrorReply.error("max number of clients reached"));
             return;
         }

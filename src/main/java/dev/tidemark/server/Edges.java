@@ -9,6 +9,7 @@ import dev.tidemark.edge.ClientLimits;
 import dev.tidemark.edge.ConnectionMemory;
 import dev.tidemark.edge.Connections;
 import dev.tidemark.edge.FilterLimit;
+import dev.tidemark.edge.RefusalLog;
 import dev.tidemark.http.HttpEdge;
 import dev.tidemark.http.HttpOptions;
 import dev.tidemark.http.forward.Front;
@@ -70,6 +71,7 @@ final class Edges {
     private final ConnectionMemory waiting;
 
     private final ClientLimits limits;
+    private final RefusalLog refusals;
     private final PortNotices respNotices;
     private final List<HttpEdge> edges = new CopyOnWriteArrayList<>();
     private final List<RespEdge> respEdges = new CopyOnWriteArrayList<>();
@@ -91,6 +93,7 @@ final class Edges {
                 configuration.get(ConfigurationKey.LIMITS_BYTES_PER_SECOND),
                 new FilterLimit(configuration.get(ConfigurationKey.LIMITS_FILTERS)),
                 clock);
+        refusals = new RefusalLog(clock, (ms, task) -> vertx.setTimer(ms, id -> task.run()));
         respNotices = new PortNotices(clock);
 
         waiting = settings.connectionMemory(clients, clock);
@@ -145,7 +148,7 @@ final class Edges {
         }
 
         int count = Runtime.getRuntime().availableProcessors();
-        Connections connections = new Connections(settings.httpConnectionsMax(), waiting);
+        Connections connections = new Connections(settings.httpConnectionsMax(), waiting, refusals);
         Future<Void> http = deployHttp(count, backend, null, options, connections);
         return respOptions == null
                 ? http
@@ -159,7 +162,8 @@ final class Edges {
     Future<Void> deployOnLoopback(Backend backend) {
         try {
             HttpOptions options = settings.http().forNodes(LOOPBACK, 0, false);
-            return deployHttp(1, backend, null, options, new Connections(EdgeSettings.CONNECTIONS_MIN, waiting));
+            return deployHttp(
+                    1, backend, null, options, new Connections(EdgeSettings.CONNECTIONS_MIN, waiting, refusals));
         } catch (IOException e) {
             return Future.failedFuture(e);
         }
@@ -168,7 +172,7 @@ final class Edges {
     /** Opens one of a node's two ports, on each of its event loops. */
     Future<Void> deploy(Backend backend, Front.Options front, HttpOptions options) {
         int connectionsMax = front.forNodes() ? settings.connectionsMax() : settings.httpConnectionsMax();
-        Connections connections = new Connections(connectionsMax, waiting);
+        Connections connections = new Connections(connectionsMax, waiting, refusals);
         return deployHttp(configuration.get(ConfigurationKey.KEEPERS), backend, front, options, connections);
     }
 
@@ -187,7 +191,7 @@ final class Edges {
 
     /** Opens the port for Redis clients, on so many event loops. */
     Future<Void> deployResp(int count, Backend backend, Writes writes, Keyspace keyspace, RespOptions options) {
-        Connections connections = new Connections(settings.respConnectionsMax(), waiting);
+        Connections connections = new Connections(settings.respConnectionsMax(), waiting, refusals);
         Writing writing = configuration.get(ConfigurationKey.RESP_WRITE)
                 ? new Writing(writes, backend.groups(), configuration.limits())
                 : null;

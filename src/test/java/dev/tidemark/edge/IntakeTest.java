@@ -36,7 +36,8 @@ import org.junit.jupiter.api.Test;
 class IntakeTest {
     private final EmbeddedChannel channel = new EmbeddedChannel();
     private final ConnectionMemory memory = new ConnectionMemory(1 << 20, () -> Long.MAX_VALUE, Clock.system());
-    private final Connections connections = new Connections(1, memory);
+    private final Connections connections =
+            new Connections(1, memory, new RefusalLog(Clock.system(), (ms, task) -> {}));
     private final TurnWatch turns = new TurnWatch();
 
     IntakeTest() {

@@ -6,6 +6,7 @@ import dev.tidemark.backend.Health;
 import dev.tidemark.edge.ClientLimits;
 import dev.tidemark.edge.ConnectionMemory;
 import dev.tidemark.edge.Connections;
+import dev.tidemark.edge.RefusalLog;
 import dev.tidemark.event.Limits;
 import dev.tidemark.event.id.Position;
 import dev.tidemark.event.id.Problem;
@@ -153,7 +154,7 @@ final class EdgeFixture implements AutoCloseable {
                 front,
                 options,
                 new BodyMemory(bodiesBytesMax, clock),
-                new Connections(connectionsMax, memory()),
+                new Connections(connectionsMax, memory(), new RefusalLog(Clock.system(), (ms, task) -> {})),
                 access.apply(vertx),
                 new ClientLimits(1_000, ClientLimits.NONE, Clock.system()),
                 clock);

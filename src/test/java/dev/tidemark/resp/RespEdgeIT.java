@@ -7,6 +7,7 @@ import dev.tidemark.access.AccessControl;
 import dev.tidemark.edge.ClientLimits;
 import dev.tidemark.edge.ConnectionMemory;
 import dev.tidemark.edge.Connections;
+import dev.tidemark.edge.RefusalLog;
 import dev.tidemark.event.chunk.Slice;
 import dev.tidemark.event.id.Cursor;
 import dev.tidemark.event.id.Gap;
@@ -132,7 +133,7 @@ class RespEdgeIT {
                         null,
                         new BodyMemory(0, clock),
                         AccessControl.open(vertx, clock),
-                        new Connections(10, memory),
+                        new Connections(10, memory, new RefusalLog(Clock.system(), (ms, task) -> {})),
                         new ClientLimits(10, ClientLimits.NONE, clock),
                         new ScanCursors(0),
                         new AtomicInteger(),

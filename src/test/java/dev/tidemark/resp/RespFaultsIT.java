@@ -9,6 +9,7 @@ import dev.tidemark.access.AccessControl;
 import dev.tidemark.edge.ClientLimits;
 import dev.tidemark.edge.ConnectionMemory;
 import dev.tidemark.edge.Connections;
+import dev.tidemark.edge.RefusalLog;
 import dev.tidemark.event.Limits;
 import dev.tidemark.event.chunk.Slice;
 import dev.tidemark.event.id.Position;
@@ -87,7 +88,7 @@ class RespFaultsIT {
                         new Writing(fake(Writes.class), fake(Groups.class), new Limits(1_000, 1 << 20, 3, 1 << 20)),
                         new BodyMemory(0, clock),
                         AccessControl.open(vertx, clock),
-                        new Connections(10, memory),
+                        new Connections(10, memory, new RefusalLog(Clock.system(), (ms, task) -> {})),
                         new ClientLimits(10, bytesPerSecond, clock),
                         new PortNotices(clock),
                         clock),

@@ -7,6 +7,7 @@ import dev.tidemark.access.AccessControl;
 import dev.tidemark.edge.ClientLimits;
 import dev.tidemark.edge.ConnectionMemory;
 import dev.tidemark.edge.Connections;
+import dev.tidemark.edge.RefusalLog;
 import dev.tidemark.event.id.StreamName;
 import dev.tidemark.ingest.BodyMemory;
 import dev.tidemark.livelog.RedisProcess;
@@ -91,7 +92,7 @@ class RedisSuiteIT {
                         null,
                         new BodyMemory(0, clock),
                         AccessControl.open(vertx, clock),
-                        new Connections(100, memory),
+                        new Connections(100, memory, new RefusalLog(Clock.system(), (ms, task) -> {})),
                         new ClientLimits(100, ClientLimits.NONE, clock),
                         new ScanCursors(0),
                         new AtomicInteger(),

@@ -202,6 +202,7 @@ public final class Body {
 
     private void refuse(Problem problem) {
         forget();
+        exchange.noteFailure(problem);
         exchange.refuseAndClose(ProblemJson.of(problem));
     }
 

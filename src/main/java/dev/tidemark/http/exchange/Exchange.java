@@ -4,6 +4,7 @@ import dev.tidemark.access.Caller;
 import dev.tidemark.access.Right;
 import dev.tidemark.edge.ClientLimits;
 import dev.tidemark.edge.ConnectionMemory;
+import dev.tidemark.edge.RefusalLog;
 import dev.tidemark.event.id.StreamName;
 import dev.tidemark.http.HttpEdge;
 import dev.tidemark.http.json.JsonOut;
@@ -272,6 +273,7 @@ public final class Exchange {
     /** Sets the status, and the headers that every answer has. */
     private void head(int status, CharSequence contentType) {
         edge.figures.answered(route, status);
+        noteStatus(status);
         response.setStatusCode(status);
         var headers = response.headers();
         headers.set(HttpHeaders.CONTENT_TYPE, contentType);
@@ -429,11 +431,35 @@ public final class Exchange {
 
     /** Answers with a problem that describes the failure. */
     public void refuse(Throwable failure) {
-        refuse(ProblemJson.of(failure));
+        refuse(ProblemJson.of(failure), failure);
+    }
+
+    /** Logs a failure, if the request is an append and begins an episode of refusals. */
+    public void noteFailure(Throwable failure) {
+        if (isAppend()) {
+            edge.connections.refusals.appendFailed(failure);
+        }
+    }
+
+    /** Lets a stored append end the episodes of refusals. */
+    public void noteStatus(int status) {
+        RefusalLog refusals = edge.connections.refusals;
+        if (refusals.awaitsSuccess() && status >= 200 && status <= 204 && isAppend()) {
+            refusals.appendSucceeded();
+        }
+    }
+
+    private boolean isAppend() {
+        return request.method().equals(HttpMethod.POST)
+                && (target.isBelowStream("/events") || target.path().equals("/v1/events") || target.isDurable());
     }
 
     /** Answers with a problem. Breaks off an answer that has begun, so that the client sees that it isn't complete. */
     public void refuse(ProblemJson problem) {
+        refuse(problem, null);
+    }
+
+    private void refuse(ProblemJson problem, @Nullable Throwable failure) {
         if (isAnswering()) {
             peer.close();
             return;
@@ -442,6 +468,9 @@ public final class Exchange {
         detour = null;
         if (answered() || (other != null && other.takes(problem))) {
             return;
+        }
+        if (failure != null) {
+            noteFailure(failure);
         }
         problem.writeHeaders(response.headers());
         Runnable respond = () -> answer(problem.status(), PROBLEM, problem.body());

@@ -1,5 +1,6 @@
 package dev.tidemark.http.exchange;
 
+import dev.tidemark.edge.RefusalCause;
 import dev.tidemark.event.id.Cursor;
 import dev.tidemark.event.id.Problem;
 import dev.tidemark.event.id.Problem.Kind;
@@ -52,13 +53,19 @@ public record ProblemJson(
                     status(kind),
                     closeCode(kind),
                     TYPE_PREFIX + kind.name().toLowerCase(Locale.ROOT),
-                    kind.title(),
+                    title(problem),
                     problem.detail(),
                     kind.retryable(),
                     problem.fields());
         }
         LOG.error("a request failed unexpectedly", failure);
         return of(new Problem(Kind.INTERNAL, "the server failed to handle this; its log says why"));
+    }
+
+    /** A full disk has the kind of an overload, on which clients rely. That kind's title would mislead people. */
+    private static String title(Problem problem) {
+        boolean isDisk = problem.kind() == Kind.OVERLOADED && RefusalCause.of(problem) == RefusalCause.DISK;
+        return isDisk ? "The disk is nearly full" : problem.kind().title();
     }
 
     public static ProblemJson of(HttpProblem refusal, String detail) {

@@ -293,6 +293,7 @@ final class ForwardedRequest {
             // The owner doesn't know which host the client has called.
             DurableHeaders.location(exchange);
         }
+        exchange.noteStatus(answer.statusCode());
         response.setStatusCode(answer.statusCode());
     }
 

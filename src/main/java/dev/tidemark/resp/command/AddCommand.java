@@ -178,6 +178,7 @@ final class AddCommand {
                         name, AppendRequest.WHOLE, events, answer.client.connection(), creates, first.key()))
                 .compose(
                         ids -> {
+                            ports.refusals().appendSucceeded();
                             for (int i = 0; i < batch.size(); i++) {
                                 batch.get(i).stored(ids.get(i));
                             }
@@ -202,6 +203,7 @@ final class AddCommand {
     // ---- failures
 
     private void fail(List<Addition> batch, Throwable failure) {
+        ports.refusals().appendFailed(failure);
         Addition first = batch.get(0);
         ErrorReply error = first.hasOwnId() && is(Problem.Kind.NONMONOTONIC, failure)
                 ? notImportable(Objects.requireNonNull(first.event().importId()), lastIdTold(failure))

@@ -1,6 +1,7 @@
 package dev.tidemark.resp.command;
 
 import dev.tidemark.edge.ClientLimits;
+import dev.tidemark.edge.RefusalLog;
 import dev.tidemark.event.id.Problem;
 import dev.tidemark.event.id.StreamName;
 import dev.tidemark.read.Reads;
@@ -35,6 +36,7 @@ public record CommandPorts(
         ScanCursors cursors,
         AtomicInteger blocked,
         ClientLimits limits,
+        RefusalLog refusals,
         EventLoop loop,
         Clock clock) {
     /** True if a key names a stream that the client may read. */
