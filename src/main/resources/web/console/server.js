@@ -3,9 +3,11 @@
 import { html, nothing } from '../lit-html/lit-html.js';
 import { ask, json, Refused } from './api.js';
 import { cluster } from './cluster.js';
+import { runbook } from './failing.js';
 import { bytes, count, dateTime, duration } from './format.js';
 import { checkName, lastHealth } from './health.js';
 import { Poll } from './poll.js';
+import { size } from './usage.js';
 
 const FORBIDDEN = 403;
 
@@ -51,11 +53,11 @@ export class ServerScreen {
           <thead><tr><th scope="col">Check</th><th scope="col">State</th><th scope="col">For</th><th scope="col">Detail</th></tr></thead>
           <tbody>
             ${Object.entries(checks).map(
-              ([name, { status, detail, since }]) => html`<tr>
+              ([name, check]) => html`<tr>
                 <th scope="row">${checkName(name)}</th>
-                <td class="health ${status}"><span class="dot"></span>${status}</td>
-                <td title=${dateTime(since)}>${duration(Date.now() - since)}</td>
-                <td>${detail}</td>
+                <td class="health ${check.status}"><span class="dot"></span>${check.status}</td>
+                <td title=${dateTime(check.since)}>${duration(Date.now() - check.since)}</td>
+                <td>${check.detail}${runbook(check)}</td>
               </tr>`,
             )}
           </tbody>
@@ -87,7 +89,7 @@ export class ServerScreen {
           ? `${bytes(shared('tidemark_redis_memory_bytes'))} of ${bytes(shared('tidemark_redis_memory_max_bytes'))}`
           : bytes(shared('tidemark_redis_memory_bytes')),
       ],
-      ['Archive', bytes(of('tidemark_archive_bytes'))],
+      ['All archives on disk', size(of('tidemark_archive_bytes'))],
       ['Free disk', bytes(shared('tidemark_disk_free_bytes'))],
       ['Events unaccounted for', mismatches === 0 ? 'none' : count(mismatches)],
     ];

@@ -7,7 +7,7 @@ import { audited, total } from './audit.js';
 import { Chart } from './chart.js';
 import { collectionFacts } from './collection.js';
 import { OpenEvent } from './event.js';
-import { bytes, count, duration, events, rate, timeOf } from './format.js';
+import { count, duration, events, rate, timeOf } from './format.js';
 import { Groups } from './groups.js';
 import { Life } from './life.js';
 import { Newest } from './newest.js';
@@ -18,6 +18,7 @@ import { Reader } from './reader.js';
 import { SettingsForm } from './settings.js';
 import { axis, legend, scaleFor, tide } from './tide.js';
 import { trail } from './tree.js';
+import { size } from './usage.js';
 
 const AUDIT_MS = 10e3;
 /** Least height of the list of events with its controls, and the space below it. */
@@ -127,8 +128,8 @@ export class StreamScreen {
       <p class="facts">
         <span>${total({ seam, adopted }, this.#audit)}</span>
         ${speed === undefined ? nothing : html`<span><b>${rate(speed)}</b> events/s</span>`}
-        <span>archive <b>${bytes(seam.archive_bytes)}</b></span>
-        ${adopted ? nothing : html`<span>live log <b>${bytes(seam.live_bytes)}</b></span>`}
+        <span>archive <b>${size(seam.archive_bytes)}</b></span>
+        ${adopted ? nothing : html`<span>live log <b>${size(seam.live_bytes)}</b></span>`}
         ${seam.fold_lag_ms > 0 ? html`<span>fold lag <b>${duration(seam.fold_lag_ms)}</b></span>` : nothing}
         ${this.#audit ? html`<span class="audit">${audited(this.#audit)}</span>` : nothing}
       </p>

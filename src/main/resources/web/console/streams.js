@@ -2,6 +2,7 @@
 
 import { html, nothing } from '../lit-html/lit-html.js';
 import { ask, json, streamPath, url } from './api.js';
+import { failingChecks } from './failing.js';
 import { count, duration, events, rate } from './format.js';
 import { Newest } from './newest.js';
 import { pager } from './pager.js';
@@ -13,6 +14,7 @@ import { FolderSizes } from './sizes.js';
 import { axis, legend, scaleFor, tide } from './tide.js';
 import { folderRow, shortName, trail } from './tree.js';
 import { troubleMark } from './trouble.js';
+import { FolderBytes, SIZE_MEANS, sizeCell } from './usage.js';
 
 const PAGE = 100;
 
@@ -21,6 +23,7 @@ export class StreamsScreen {
   #rates = new Rates();
   #newest = new Newest();
   #sizes = new FolderSizes();
+  #bytes = new FolderBytes();
   #creating = false;
   #refused = null;
 
@@ -30,6 +33,7 @@ export class StreamsScreen {
     this.details = [
       new Poll(1000, () => this.#newest.load(this.#page?.streams ?? []), draw),
       new Poll(1000, () => this.#sizes.load([this.#page?.prefix, ...this.#page?.prefixes ?? []].filter(Boolean)), draw),
+      new Poll(1000, () => this.#page && this.#bytes.load(this.#page.prefix, this.#page.prefixes), draw),
     ];
   }
 
@@ -64,9 +68,11 @@ export class StreamsScreen {
   view() {
     const streams = this.#page?.streams ?? [];
     return html`
+      ${failingChecks()}
       <div class="head">
         <h1>${this.prefix ? trail(this.prefix) : 'Streams'}</h1>
         ${this.prefix ? html`<span class="size">${this.#sizes.of(this.prefix)}</span>` : nothing}
+        ${this.#bytes.summary(this.prefix)}
         <input
           type="search" class="filter" placeholder="Filter by name" aria-label="Filter by name" .value=${this.filter}
           @input=${event => replace(changed({ filter: event.target.value, from: '' }))}>
@@ -93,10 +99,11 @@ export class StreamsScreen {
             <th role="columnheader" class="number">Events/s</th>
             <th role="columnheader" class="number">Events</th>
             <th role="columnheader" class="number" title="Age of the oldest event that isn’t archived yet">Fold lag</th>
+            <th role="columnheader" class="number" title=${SIZE_MEANS}>Size</th>
           </tr>
         </thead>
         <tbody role="rowgroup">
-          ${this.#page.prefixes.map(folder => folderRow(folder, this.#page.prefix, this.#sizes.of(folder)))}
+          ${this.#page.prefixes.map(folder => folderRow(folder, this.#page.prefix, this.#sizes.of(folder), this.#bytes.cell(folder)))}
           ${streams.map(stream => this.#row(stream, scale))}
         </tbody>
       </table>
@@ -110,12 +117,13 @@ export class StreamsScreen {
       <th role="rowheader"><a href=${there} title=${stream.stream}>${shortName(stream.stream, this.#page.prefix)}</a>${troubleMark(name => name === stream.stream)}${stream.adopted ? adopted(stream.adopted) : nothing}${stream.spread ? spread(stream) : nothing}${stream.collect === undefined ? nothing : html`<small>collects ${stream.collect || 'all streams'}</small>`}${stream.finished ? html`<small>finished</small>` : nothing}</th>
       ${
         stream.unavailable
-          ? html`<td role="cell" class="sea trouble" colspan="4">${stream.unavailable}</td>`
+          ? html`<td role="cell" class="sea trouble" colspan="5">${stream.unavailable}</td>`
           : html`
             <td role="cell" class="sea">${tide(stream, scale, { flow: this.#rates.flow(stream.stream), pick })}${this.#newest.view(stream)}</td>
             <td role="cell" class="number ${this.#rates.of(stream.stream) > 0 ? '' : 'quiet'}">${rate(this.#rates.of(stream.stream))}</td>
             <td role="cell" class="number">${count(stream.appended)}</td>
             <td role="cell" class="number">${stream.fold_lag_ms > 0 ? duration(stream.fold_lag_ms) : '–'}</td>
+            ${sizeCell(stream)}
           `
       }
     </tr>`;

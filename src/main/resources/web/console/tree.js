@@ -28,11 +28,13 @@ export const shortName = (name, prefix) => (name.slice(prefix.length).trim() ? n
  * @param {string} folder
  * @param {string} prefix the folder above
  * @param {string} size
+ * @param {unknown} bytes the last cell
  */
-export function folderRow(folder, prefix, size) {
+export function folderRow(folder, prefix, size, bytes) {
   return html`<tr role="row" class="folder">
     <th role="rowheader" colspan="5">
       <a href=${link({ prefix: folder })} title=${folder}>${shortName(folder, prefix)}</a><span class="size">${size}</span>${troubleMark(stream => stream.startsWith(folder))}
     </th>
+    ${bytes}
   </tr>`;
 }

@@ -14,6 +14,7 @@ import java.net.http.WebSocket;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.Base64;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
@@ -242,6 +243,12 @@ public final class BrowserPage implements AutoCloseable {
     /** Lets the browser save downloads in a folder. */
     public void downloadTo(Path folder) {
         call("Browser.setDownloadBehavior", JsonObject.of("behavior", "allow", "downloadPath", folder.toString()));
+    }
+
+    /** Saves a picture of the window as PNG. */
+    public void screenshot(Path file) throws IOException {
+        String png = call("Page.captureScreenshot", JsonObject.of()).getString("data");
+        Files.write(file, Base64.getDecoder().decode(png));
     }
 
     public void dark(boolean dark) {

@@ -1,0 +1,43 @@
+// The checks that fail, each with its cause and its remedy.
+
+// @ts-expect-error The build puts lit-html there.
+import { html, nothing } from '../lit-html/lit-html.js';
+import { duration } from './format.js';
+import { checkName, lastHealth } from './health.js';
+
+/** @typedef {{status: string, detail: string, since: number, runbook?: string}} Check */
+
+/** The first step for each check. That of the disk is in its detail. */
+const REMEDIES = new Map([
+  ['redis', 'Start Redis and its replicas, or make them reachable. The server then goes on by itself.'],
+  ['fold', 'Make room on the archive’s disk, or make it writable. The events stay in Redis meanwhile.'],
+  ['keepers', 'Correct the server’s clock, unless the server is only stopping.'],
+  ['cluster', 'Start the missing nodes, and make Redis and object storage reachable for all of them.'],
+]);
+
+/**
+ * The section of the manual for a check.
+ *
+ * @param {Check} check
+ */
+export const runbook = check => (check.runbook ? html` <span class="runbook">See <code>${check.runbook}</code>.</span>` : nothing);
+
+/** @param {[string, Check]} entry */
+function notice([name, check]) {
+  return html`<div class="failing-check" role="alert">
+    <p><b>The check of ${checkName(name)} fails</b> <span class="quiet" aria-hidden="true">for ${duration(Date.now() - check.since)}</span></p>
+    <p>${check.detail}</p>
+    <p>${REMEDIES.get(name) ?? ''}${runbook(check)}</p>
+  </div>`;
+}
+
+export function failingChecks() {
+  /** @type {{status: string, checks?: Record<string, Check>} | null} */
+  const health = lastHealth();
+  if (health?.status !== 'failing') {
+    return nothing;
+  }
+  return health.checks
+    ? Object.entries(health.checks).filter(([, check]) => check.status === 'failing').map(notice)
+    : html`<div class="failing-check" role="alert"><p><b>A check fails.</b> Only an admin’s token shows its cause and its remedy.</p></div>`;
+}
