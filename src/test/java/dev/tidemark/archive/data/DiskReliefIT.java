@@ -13,8 +13,10 @@ import io.vertx.core.json.JsonObject;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.Base64;
 import java.util.List;
+import java.util.Map;
 import java.util.Random;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -84,6 +86,36 @@ class DiskReliefIT {
                 assertEquals(201, append(api).status());
                 assertWhole(api);
             }
+        }
+    }
+
+    @Test
+    void eventsStayInRedisUntilARequiredTierHasThem() throws IOException {
+        Path data = dir.resolve("data");
+        Path store = dir.resolve("store");
+        Map<String, String> settings =
+                Map.of("TIDEMARK_TIER_URL", store.toUri().toString(), "TIDEMARK_TIER_REQUIRED", "true");
+        try (MountedDisk disk = MountedDisk.on(data, 2 * DISK_MIB);
+                MountedDisk tier = MountedDisk.on(store, DISK_MIB);
+                ServerProcess server = ServerProcess.start(data, settings)) {
+            Api api = server.api();
+            assertEquals(201, api.put("s", "{}").status());
+            Path blocking = tier.fill(64 << 10);
+            while (stored < EVENTS) {
+                assertEquals(201, append(api).status());
+            }
+            Waiting.await("the fold").until(() -> api.seam("s").getInteger("archived_events") == EVENTS);
+            var unused = disk.fill(90L << 20);
+            awaitLine(server, "archived events are trimmed from Redis early");
+            Waiting.await("refusals")
+                    .during(Duration.ofSeconds(3))
+                    .until(() -> api.get("/health/ready").text().contains("with tier.required uploaded"));
+            assertEquals(503, append(api).status());
+            assertEquals(EVENTS, api.seam("s").getInteger("live_events"));
+
+            Files.delete(blocking);
+            Waiting.await("appends resume").until(() -> append(api).status() == 201);
+            assertWhole(api);
         }
     }
 
