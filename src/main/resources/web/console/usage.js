@@ -1,7 +1,7 @@
 // The bytes of streams and folders, counted and written as `tidemark streams list` does. The server lists streams only, so they are added up here.
 
 // @ts-expect-error The build puts lit-html there.
-import { html, nothing } from '../lit-html/lit-html.js';
+import { html } from '../lit-html/lit-html.js';
 import { json } from './api.js';
 
 /** @typedef {{stream: string, live_bytes?: number, archive_bytes?: number, missing_members?: number[]}} Listed */
@@ -119,6 +119,7 @@ export class FolderBytes {
   /** @param {string} prefix */
   summary(prefix) {
     const sum = this.#sums.get(prefix);
-    return sum && sum.archive + sum.live > 0 ? html`<span class="usage" title=${SIZE_MEANS}>${total(sum)}: ${parts(sum)}</span>` : nothing;
+    const text = sum && sum.archive + sum.live > 0 ? `${total(sum)}: ${parts(sum)}` : '';
+    return html`<span class="usage" title=${text && SIZE_MEANS}>${text}</span>`;
   }
 }
