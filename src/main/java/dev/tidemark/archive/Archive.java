@@ -29,8 +29,9 @@ import net.openhft.chronicle.core.io.BackgroundResourceReleaser;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The archives of all streams, in {@code <data>/archive}. Those used last are open, as far as {@link OpenArchives} allows; the others open again
- * when they are used. Any thread; everything but {@link #stream} may block.
+ * The archives of all streams of a shard, in {@code <data>/archive}. The most recently used ones keep their files open,
+ * as far as {@link OpenArchives} allows. The others reopen on demand. Any thread; every method except {@link #stream}
+ * may block.
  */
 public final class Archive implements AutoCloseable {
     /** Flags for the JVM, without which the queue library can't write. {@code java -jar} takes them from the jar's manifest. */
@@ -42,7 +43,7 @@ public final class Archive implements AutoCloseable {
     /** Greatest size of an excerpt, whatever the limits are. */
     public static final int EXCERPT_BYTES_CEILING = BLOCK_BYTES_MAX / 4;
 
-    /** The fault of a folder that was missing at the start, though Redis has its stream. */
+    /** The message for a folder that was missing at the start, although Redis has its stream. */
     private static final String ABSENT =
             "wasn't there when the server started: the data directory is an older or partial copy, or a disk wasn't mounted";
 
@@ -59,9 +60,12 @@ public final class Archive implements AutoCloseable {
     private final Set<StreamId> absent = ConcurrentHashMap.newKeySet();
 
     private final HeadBudget heads;
-    /** Result of the last look at each folder, also of an idle stream. */
+    /** Result of the last quick check of each folder, including those of idle streams. */
     private final Map<StreamId, QuickCheck.Look> looks = new ConcurrentHashMap<>();
-    /** Keeps a look and a removal of one folder apart. Otherwise the look would report the removed files as missing, for good. */
+    /**
+     * Keeps the check and the removal of a folder from overlapping. Otherwise the check would report the removed files
+     * as missing, permanently.
+     */
     private final List<JobLock> folderLocks =
             Stream.generate(JobLock::new).limit(64).toList();
 
@@ -70,21 +74,21 @@ public final class Archive implements AutoCloseable {
     private volatile LongFiles longFiles = LongFiles.NONE;
     private volatile PruneWatcher pruneWatcher = (stream, through, events) -> {};
 
-    /** Hears of deleted roll files, on the thread that has pruned them. */
+    /** Is notified of pruned roll files, on the thread that has deleted them. */
     public interface PruneWatcher {
         /** @param through the last event of these files */
         void pruned(StreamId stream, Position through, long events);
     }
 
-    /** Archives that take the time from the machine. */
+    /** Creates archives that use the system clock. */
     public Archive(Path root, Limits limits) {
         this(root, limits, Clock.system()::wallMs);
     }
 
     /**
-     * @param root {@code <data>/archive}; made when the first stream is written
+     * @param root {@code <data>/archive}; created when the first stream is written
      * @param limits checked as {@link #checkLimits} does
-     * @param wallMs the time of a fold, Unix milliseconds
+     * @param wallMs the clock for folds, in Unix milliseconds
      */
     public Archive(Path root, Limits limits, LongSupplier wallMs) {
         this(root, limits, OpenArchives.ofProcess(), Disk.REAL, wallMs);
@@ -123,7 +127,8 @@ public final class Archive implements AutoCloseable {
     }
 
     /**
-     * Checks that the greatest event fits an excerpt, which may take a quarter of a block.
+     * Checks that the largest event fits into an excerpt. An excerpt may take a quarter of the queue library's block,
+     * which is the size of one memory mapping.
      *
      * @return the block size for these limits, a power of two
      * @throws IllegalArgumentException naming the limit and what is allowed
@@ -148,7 +153,7 @@ public final class Archive implements AutoCloseable {
         return newest.look();
     }
 
-    /** Notes that an event is archived and forced. */
+    /** Records that an event is archived and fsynced, for {@link #newest}. */
     public void reached(Position event) {
         newest.reached(event);
     }
@@ -156,7 +161,7 @@ public final class Archive implements AutoCloseable {
     /**
      * Lets the archives write blocks of events.
      *
-     * @param allowed asked before each write, and may block; must stay true once it was
+     * @param allowed called before each write, and may block; must stay true once it has been true
      */
     public void writeBlocksWhen(BooleanSupplier allowed) {
         mayWriteBlocks = allowed;
@@ -166,7 +171,7 @@ public final class Archive implements AutoCloseable {
         return mayWriteBlocks.getAsBoolean();
     }
 
-    /** Lets roll files go on over several days from now on. */
+    /** Sets the rules for long files, which cover several days. */
     public void use(LongFiles allowed) {
         longFiles = allowed;
     }
@@ -192,7 +197,7 @@ public final class Archive implements AutoCloseable {
         return blockBytes / 4;
     }
 
-    /** The time of a fold that appends now, Unix milliseconds. */
+    /** The current time for folds, in Unix milliseconds. */
     public long wallMs() {
         return wallMs.getAsLong();
     }
@@ -207,10 +212,11 @@ public final class Archive implements AutoCloseable {
     }
 
     /**
-     * Looks for missing files of a stream and notes them in {@link #troubles}. Cheap, above all if nothing changed since the last look.
-     * Blocks; one thread at a time.
+     * Checks a stream's folder for missing files, and reports them to {@link #troubles}. Cheap, especially if nothing
+     * changed since the last check. Blocks; one thread at a time.
      *
-     * @return true if the newest files were lost while the server runs, or a read has met damage; the next fold finds out what is left
+     * @return true if the stream needs a fold: its newest files were lost while the server was running, or a read has
+     *     found damage
      * @throws ArchiveException if the folder can't be read
      */
     public boolean look(StreamRecord record) {
@@ -237,17 +243,20 @@ public final class Archive implements AutoCloseable {
         return lock;
     }
 
-    /** True if the last {@link #look} at a stream has left files for the next one, because {@link #heads} was empty. No I/O. */
+    /**
+     * True if the last {@link #look} at a stream has left files unchecked, because the budget {@link #heads} was used
+     * up. No I/O.
+     */
     public boolean hasUnfinishedLook(StreamId id) {
         return looks.getOrDefault(id, QuickCheck.Look.NONE).isUnfinished();
     }
 
-    /** The budget that all looks share. */
+    /** The budget for reading the starts of files, which all quick checks share. */
     public HeadBudget heads() {
         return heads;
     }
 
-    /** Bytes that a stream has on disk. If its archive wasn't opened yet, the last {@link #look} tells. No I/O. */
+    /** A stream's size on disk. If its archive wasn't opened yet, the size is from the last {@link #look}. No I/O. */
     public long bytes(StreamId id) {
         StreamArchive stream = streams.get(id);
         long written = stream == null ? 0 : stream.bytes();
@@ -257,15 +266,15 @@ public final class Archive implements AutoCloseable {
     }
 
     /**
-     * Notes that a stream's folder wasn't there at the start: nothing of the stream is read, folded or trimmed. Must be called before
-     * {@link #stream}.
+     * Records that a stream's folder was missing at the start. Nothing of that stream is then read, folded or trimmed.
+     * Must be called before {@link #stream}.
      */
     public void isAbsent(StreamRecord record) {
         absent.add(record.id());
         troubles.add(record.id(), StreamRecords.FILE, ABSENT);
     }
 
-    /** Refuses the folder of a stream that was absent at the start, or whose disk isn't the one that was there then. */
+    /** Throws if a stream's folder was missing at the start, or if the archive's directory has been replaced since. */
     public void throwIfAbsent(StreamId id) {
         if (absent.contains(id)) {
             throw new ArchiveException(
@@ -291,19 +300,21 @@ public final class Archive implements AutoCloseable {
         stream(record).proveFolder();
     }
 
-    /** Does the same as {@link #prove}, but accepts that the folder was removed by hand. */
+    /** Like {@link #prove}, but accepts a folder that was removed by hand. */
     public void proveUnlessGone(StreamRecord record) {
         if (Files.exists(folderOf(root, record.id()))) {
             prove(record);
         }
     }
 
-    /** The archive of a stream. Cheap; the same object for the same incarnation until that is deleted. */
+    /**
+     * The archive of a stream. Cheap; returns the same object for one generation, until that is deleted or forgotten.
+     */
     public StreamArchive stream(StreamRecord record) {
         return streams.computeIfAbsent(record.id(), id -> new StreamArchive(this, record, folderOf(root, id)));
     }
 
-    /** The same if it is in memory; else null. */
+    /** The archive of a stream if its object is in memory; otherwise null. */
     public @Nullable StreamArchive find(StreamId id) {
         return streams.get(id);
     }
@@ -331,7 +342,7 @@ public final class Archive implements AutoCloseable {
     }
 
     /**
-     * Removes everything that an incarnation has archived; {@link StreamRecords#remove} removes the rest. Does nothing if there is nothing.
+     * Removes the archived events of one generation, if there are any. {@link StreamRecords#remove} removes the rest.
      *
      * @throws ArchiveException if files can't be removed
      */
@@ -343,7 +354,7 @@ public final class Archive implements AutoCloseable {
         Path folder = folderOf(root, id);
         JobLock lock = lockFolder(id);
         try {
-            // The record must go last: as long as it is there, an interrupted deletion is known of.
+            // The record must be removed last, because it lets the next start finish an interrupted deletion.
             for (Path entry : Disk.entries(folder)) {
                 if (!entry.endsWith(StreamRecords.FILE)) {
                     Disk.deleteTree(entry);
@@ -361,7 +372,7 @@ public final class Archive implements AutoCloseable {
         }
     }
 
-    /** Closes the archive of an incarnation for good and leaves its files, because these get another name. */
+    /** Closes a generation's archive permanently but keeps its files, which are about to be renamed. */
     public void release(StreamId id) {
         StreamArchive stream = streams.get(id);
         if (stream != null) {
@@ -382,7 +393,7 @@ public final class Archive implements AutoCloseable {
         looks.remove(id);
     }
 
-    /** Notes that a stream's files are in use, and closes files of other streams if too many are open. */
+    /** Records that a stream's files are in use, and closes files of other streams if too many are open. */
     public void used(StreamArchive stream) {
         open.used(stream);
     }
@@ -408,7 +419,7 @@ public final class Archive implements AutoCloseable {
         return open.count(this::owns);
     }
 
-    /** Closes all archives for good. A read that comes late fails, because nobody would close its files. */
+    /** Closes all archives permanently. A late read fails, because nothing would close its files again. */
     public void end() {
         ended = true;
         close();

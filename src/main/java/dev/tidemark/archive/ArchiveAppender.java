@@ -12,28 +12,28 @@ import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Writes one stream's archive. Only the fold/trim cycle has one, and calls it from one thread at a time. Every call blocks. After any
- * exception, everything since the last {@link #publish} is in doubt. The next {@link #append} then first repairs the archive up to the
- * watermark, and throws again as long as that fails.
+ * Writes one stream's archive. One thread at a time calls it, usually the stream's lane. Every call blocks. After
+ * any exception, nothing since the last {@link #publish} can be trusted. The next {@link #append} then first cuts the
+ * archive back to the watermark, and throws as long as that fails.
  */
 public interface ArchiveAppender extends ArchiveReader {
-    /** The end that the archive proves after recovery. Opens the archive. */
+    /** Opens the archive, and returns its end as recovery has verified it. */
     default ArchiveCount end() {
         open();
         return count();
     }
 
     /**
-     * Makes sure that the archive on disk is the one that was written: its folder belongs to this stream, and its last file ends as it did.
-     * Comes before each fold and each trim, and costs a few calls to the file system. If files were lost, searches for what is left, as at
-     * the start. Opens the archive.
+     * Verifies that the archive on disk is still the one that was written: the folder belongs to this stream, and the
+     * last file has the same end. Called before each fold and each trim, and costs a few calls to the file system. If
+     * files were lost, runs recovery as at the start. Opens the archive.
      *
-     * @return {@link #readableThrough}; everything above has to be folded, also below W
-     * @throws ArchiveException if the folder isn't there or isn't this stream's: nothing may be folded or trimmed
+     * @return {@link #readableThrough}; all later events must be folded, even those below W
+     * @throws ArchiveException if the folder is missing or isn't this stream's; nothing may be folded or trimmed then
      */
     Position prove();
 
-    /** The same before a fold. May do less if the force has a proof of its own. */
+    /** Like {@link #prove}, before a fold. May check less if the fold's write verifies the files anyway. */
     default Position proveBeforeFold() {
         return prove();
     }
@@ -44,31 +44,35 @@ public interface ArchiveAppender extends ArchiveReader {
         return ArchiveTotals.of(count.watermark(), count.stripes());
     }
 
-    /** Totals that the archive has at least, as far as that is known without an opening. */
+    /** A lower bound of the totals, as far as it is known without opening the archive. */
     default ArchiveTotals knownTotals() {
         return totals();
     }
 
-    /** Number of slices after which a checkpoint of producers pays, because each slice costs a read; 0 if only events count. */
+    /**
+     * Number of slices after which a checkpoint of producers is worthwhile, in an archive where each slice costs a
+     * read. 0 if only the number of events matters.
+     */
     default int checkpointSlices() {
         return 0;
     }
 
     /**
-     * The highest ordinal of a stripe that was proven before files were taken away; 0 if none were. No ordinal up to this one may be given
-     * again. Opens the archive.
+     * The highest ordinal of a stripe that was archived before files were lost; 0 if none were lost. No ordinal up to
+     * this one may be assigned again. Opens the archive.
      */
     default long provenOrdinal(int stripe) {
         return 0;
     }
 
-    /** The newest event that was proven, also if files were taken away since. Opens the archive. */
+    /** The newest event that is known to have been archived, even if its file was lost since. Opens the archive. */
     default Position provenThrough() {
         return end().watermark();
     }
 
     /**
-     * Writes a slice of events: in blocks or as one excerpt each, in order, all above what was appended before. Nothing is forced yet.
+     * Appends a slice of events, in blocks or as one excerpt each. The ids must rise, and lie above all earlier ones.
+     * Nothing is fsynced yet.
      *
      * @throws ArchiveException {@link ArchiveException.Kind#SLICE_REFUSED} before anything is written if the ids don't rise, or the
      *     slice reaches over the end of its day or hour (see {@link #sliceEnd})
@@ -76,25 +80,26 @@ public interface ArchiveAppender extends ArchiveReader {
     void append(List<Slice> slices);
 
     /**
-     * Accounts for ordinals of a stripe that have no event.
+     * Appends a record for ordinals of a stripe that have no event.
      *
-     * @param lost true if they were acknowledged and lost, which readers are told; false if they were refused and never acknowledged
+     * @param lost true if the events were acknowledged and lost, so that readers get a gap; false if the ordinals are
+     *     void
      * @param after the gap lies above this position
      * @param through the gap lies at or below this position
      */
     void appendMissing(int stripe, OrdinalRange ordinals, boolean lost, Position after, Position through);
 
     /**
-     * Writes a checkpoint: everything that is remembered of producers, behind the last append. The requests must cover exactly the events
-     * up to there, because {@link #producers} begins with the checkpoint.
+     * Appends a checkpoint with all remembered requests of producers. The requests must cover exactly the events
+     * appended so far, because {@link #producers} begins with the checkpoint.
      *
      * @param requests all of them, by stripe
      */
     void appendProducers(Map<Integer, List<StoredRequest>> requests);
 
     /**
-     * The requests of producers up to W, by stripe, oldest first: the last checkpoint and everything behind it. Opens the archive; reads
-     * nothing if there never was a producer.
+     * The requests of producers up to W, by stripe, oldest first: those of the last checkpoint and of all later events.
+     * Opens the archive. Reads nothing if there never was a producer.
      *
      * @throws ArchiveException if the archive can't be read; a damaged part is passed over
      */
@@ -115,7 +120,10 @@ public interface ArchiveAppender extends ArchiveReader {
      */
     Position entryOf(int stripe, long ordinal, Position after);
 
-    /** Runs writes that retention needs before it can remove a file. They may use the room that folds leave on a full disk. */
+    /**
+     * Runs writes that retention needs before it can remove a file. They may use the disk's reserve, which folds must
+     * leave free.
+     */
     default void makingRoom(Runnable writes) {
         writes.run();
     }
@@ -125,44 +133,48 @@ public interface ArchiveAppender extends ArchiveReader {
         return Long.MAX_VALUE;
     }
 
-    /** True if the archive holds anything of producers. Opens the archive. */
+    /** True if the archive has a checkpoint or an event of a producer. Opens the archive. */
     boolean hasProducers();
 
-    /** Forces every file touched since the last force, and the directory if a file is new. Then reads the last excerpt back. */
+    /**
+     * Fsyncs every file written since the last fsync, and the directory if a file is new. Then reads the last excerpt
+     * back.
+     */
     void force();
 
     /**
-     * A force that other streams may share.
+     * A pending fsync, which other streams may share.
      *
      * @param done completes on any thread
-     * @param hurry lets the force begin now; any thread
+     * @param hurry makes the fsync begin now; any thread
      */
     record Force(CompletableFuture<Void> done, Runnable hurry) {
         public static final Force DONE = new Force(CompletableFuture.completedFuture(null), () -> {});
     }
 
-    /** Like {@link #force}, but may end later. Until then nothing may be written, pruned or proven. */
+    /** Like {@link #force}, but may complete later. Until then, the archive must not be written, pruned or verified. */
     default Force forceSoon() {
         force();
         return Force.DONE;
     }
 
-    /** Makes {@code watermark} the one that readers see. Everything appended up to there must be forced. */
+    /** Makes {@code watermark} the W that readers see. Everything appended up to there must be fsynced. */
     void publish(Position watermark);
 
     /** Last position that may be in the same slice as {@code first}: a slice ends with its day or hour. */
     Position sliceEnd(Position first);
 
     /**
-     * Removes the oldest roll files, as long as one of the two limits wants that. The newest file stays in any case. Call this only between
-     * folds. If the names of the files tell that all of them stay, the archive isn't opened.
+     * Removes the oldest roll files while they exceed one of the two limits. The newest file always stays. Call this
+     * only between folds. If the file names show that all files stay, the archive isn't opened.
      *
-     * @param olderThan a file goes if all its events are older than this
-     * @param bytesMax files go until the archive has no more bytes than this
-     * @param keptMs events that came so many milliseconds before W, or later, stay in any case; 0 for none
-     * @param through a file with a later event stays in any case
-     * @return the last event of the oldest file that is left, or a position before it; {@link Position#MAX} if that is the newest one
-     * @throws ArchiveException if files were lost that must be folded again first, or if a file can't be removed
+     * @param olderThan a file is removed if all its events are older than this
+     * @param bytesMax files are removed until the archive has at most this many bytes
+     * @param keptMs events within this many milliseconds before W always stay; 0 for no such rule
+     * @param through a file always stays if it has a later event
+     * @return the last event of the oldest remaining file, or a position before it; {@link Position#MAX} if that is the
+     *     newest file
+     * @throws ArchiveException if lost files must be folded again first, or if a file can't be removed
      */
     Position prune(Position olderThan, long bytesMax, long keptMs, Position through);
 
@@ -171,19 +183,22 @@ public interface ArchiveAppender extends ArchiveReader {
         return null;
     }
 
-    /** The damaged places of the newest file that reads have met, in rising order; none unless one is new since the last call. */
+    /**
+     * The damaged ranges that reads have found in the newest file, ascending. Empty unless a new one was found since
+     * the last call.
+     */
     default List<Gap> takeHoles() {
         return List.of();
     }
 
-    /** Lets the places of {@link #takeHoles} count as new when a read meets them again. */
+    /** Forgets the ranges of {@link #takeHoles}, so that they count as new when a read finds them again. */
     default void forgetHoles() {}
 
     /**
-     * Writes the newest file anew, with events in the place of its damaged parts. Call this only between folds.
+     * Rewrites the newest file, and replaces its damaged parts with the given events. Call this only between folds.
      *
-     * @param events in rising order
-     * @return false if nothing was changed, because the file wouldn't be whole then
+     * @param events in ascending order
+     * @return false if the file is unchanged, because these events wouldn't make it complete
      */
     default boolean mend(List<Slice> events) {
         return false;

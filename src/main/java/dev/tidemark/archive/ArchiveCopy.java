@@ -34,22 +34,23 @@ import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Copies the excerpts of an archive above a position, part by part, exactly as they stand in the files. {@link ArchiveRebuild} makes an
- * archive of them again. Every part begins with a waypoint, which has the totals before it, and ends with an event. A waypoint marks the
- * place of unreadable excerpts. Appends and reads go on meanwhile. Blocks; one thread at a time.
+ * Copies the excerpts of an archive above a position, part by part, as they are stored. Uploads and backups use this,
+ * and {@link ArchiveRebuild} turns the parts into an archive again. Every part begins with a waypoint, which has the
+ * totals before it, and ends with an event. Unreadable excerpts are replaced by a waypoint that marks the hole. Appends
+ * and reads continue meanwhile. Blocks; one thread at a time.
  *
- * <p>Files may be pruned at any moment. The first part then begins later than the caller has expected, so the caller must look again after
- * that part. A copy that has begun ends early instead.
+ * <p>Files may be pruned at any moment. The first part may then begin later than expected, so the caller must check for
+ * pruning after that part. A copy that has already begun ends early instead.
  */
 public final class ArchiveCopy {
     /**
-     * Some excerpts of an archive.
+     * Consecutive excerpts of an archive.
      *
-     * @param excerpts whole excerpts, one behind the other
-     * @param count number of excerpts; 0 if nothing follows up to W
+     * @param excerpts whole excerpts, concatenated
+     * @param count number of excerpts; 0 if the copy is complete
      * @param first key of the first excerpt
      * @param last key of the last excerpt
-     * @param blockBytes bytes of the excerpts that are blocks, and so compressed
+     * @param blockBytes bytes of the excerpts that are blocks, and so already compressed
      */
     @SuppressWarnings("ArrayRecordComponent") // nobody compares parts
     public record Part(byte[] excerpts, int count, Position first, Position last, int blockBytes) {}
@@ -61,15 +62,21 @@ public final class ArchiveCopy {
         /** The stream's record as it is stored now. */
         StreamRecord record() throws IOException;
 
-        /** Reads from the excerpts, or gives {@code nothing} if there are none. */
+        /** Runs a read on the excerpts, or returns the value of {@code nothing} if there are none. */
         <T> T read(Supplier<T> nothing, Function<ReaderLease, T> read);
 
-        /** The same for a read of few excerpts, which needn't open the files. It may run twice, so it must have no side effects. */
+        /**
+         * Like {@link #read}, for a few excerpts, and may avoid opening the queue library. The read may run twice, so
+         * it must have no side effects.
+         */
         default <T> T readFew(Supplier<T> nothing, Function<ReaderLease, T> read) {
             return read(nothing, read);
         }
 
-        /** The same for an archive in several places: reads from the one that has the next event above a position. */
+        /**
+         * Like {@link #read}, for an archive with a folder and a recent part: reads the one that has the next event
+         * above a position.
+         */
         default <T> T readAfter(Position after, Supplier<T> nothing, Function<ReaderLease, T> read) {
             return read(nothing, read);
         }
@@ -80,7 +87,7 @@ public final class ArchiveCopy {
         /** See {@link ArchiveAppender#producers}. */
         Map<Integer, List<StoredRequest>> producers();
 
-        /** The totals of all that was pruned, if the files after that are lost; null if the archive has its beginning. */
+        /** The totals of the pruned files, if the files right after them are lost; otherwise null. */
         default @Nullable ArchiveTotals beforeLostFiles() {
             return null;
         }
@@ -91,7 +98,7 @@ public final class ArchiveCopy {
         }
     }
 
-    /** Distance at which the last waypoint is looked for first; see {@link Excerpt#span}. */
+    /** Distance within which the last waypoint is searched first; see {@link Excerpt#span}. */
     private static final long NEAR_WAYPOINT = 256;
 
     private final Source archive;
@@ -100,7 +107,7 @@ public final class ArchiveCopy {
     private Position through = Position.MAX;
     private boolean keepsBlocks = true;
     private Erasure erasure = Erasure.NONE;
-    /** Gives the highest id of a copy for its first one. */
+    /** Maps the first id of a copy to the highest id that the copy may have. */
     private UnaryOperator<Position> ends;
     /** The last event of the copy that this one continues or replaces; null if there is none. */
     private @Nullable Position otherEnd;
@@ -114,13 +121,17 @@ public final class ArchiveCopy {
     public ArchiveCopy(Source archive, Position after) {
         this.archive = archive;
         last = after;
-        // A copy of the shared queue ends with the file in which it begins, so that segments go with the files that
-        // they copy.
+        // A copy of the shared queue ends with the file in which it begins, so that a segment can be deleted together
+        // with its file.
         ends = first ->
                 archive.id().name().isShared() ? RollFiles.HOURLY.last(RollFiles.HOURLY.cycleOf(first)) : Position.MAX;
     }
 
-    /** @param lastFor gives the highest id of the copy for its first one; that must be the end of a roll file */
+    /**
+     * Limits the copy.
+     *
+     * @param lastFor maps the copy's first id to its highest one, which must be the end of a roll file
+     */
     public void endAt(UnaryOperator<Position> lastFor) {
         ends = lastFor;
     }
@@ -130,17 +141,20 @@ public final class ArchiveCopy {
         otherEnd = end;
     }
 
-    /** True if the parts so far reach the last event of the earlier copy without a hole. Only then they may replace that. */
+    /**
+     * True if the parts so far reach the last event of the earlier copy without a hole. Only then may they replace that
+     * copy.
+     */
     public boolean hasAllOfEarlier() {
         return hasOther;
     }
 
-    /** Gives each event of a block as an excerpt of its own from now on, for a reader that doesn't know blocks. */
+    /** Makes later parts have one excerpt for each event, for a reader that doesn't know blocks. */
     public void withoutBlocks() {
         keepsBlocks = false;
     }
 
-    /** Gives blanks for erased events from now on. */
+    /** Makes later parts have blanks instead of erased events. */
     public void blank(Erasure erased) {
         erasure = erased;
     }
@@ -169,7 +183,10 @@ public final class ArchiveCopy {
                 Blanking.of(taken.whole(), erasure), taken.wholeCount, taken.first, taken.last, taken.blockBytes);
     }
 
-    /** True if the file of a position has left the disk. A pruning says so before it deletes, so ask after the read. */
+    /**
+     * True if the file of a position has been removed. Call this after the read, because a pruning publishes the
+     * removal before it deletes.
+     */
     private boolean hasLeft(Position position) {
         return archive.removed().stream().anyMatch(gap -> !gap.to().isBefore(position));
     }
@@ -182,7 +199,7 @@ public final class ArchiveCopy {
         taken.totals = known == null ? totalsBefore(lease, start) : known.copy();
         ArchiveTotals pruned = known == null && last.equals(Position.ZERO) ? archive.beforeLostFiles() : null;
         if (pruned != null) {
-            // Readers take everything before a copy's first waypoint for pruned.
+            // Readers assume that everything before a copy's first waypoint was pruned, so the lost files need a hole.
             taken.totals = pruned.copy();
             taken.hole = true;
         }
@@ -197,7 +214,7 @@ public final class ArchiveCopy {
             if (excerpt.block() == null || (keepsBlocks && excerpt.firstKey().isAfter(last))) {
                 take(excerpt, taken, counted);
             } else {
-                // The events go one by one, also if the copy begins inside this block.
+                // Split the block into events: blocks aren't wanted, or the copy begins inside this one.
                 excerpt.eachPart(event -> take(event, taken, counted));
             }
             return taken.isLarge();
@@ -217,7 +234,7 @@ public final class ArchiveCopy {
     private void take(Excerpt excerpt, Taken taken, boolean counted) {
         int order = excerpt.compareKey(last);
         if (order < 0 || (order == 0 && excerpt.hasEvents())) {
-            // A walk starts early, inside a block or before a hole.
+            // The excerpt precedes the part. A read starts early if the position lies inside a block or after a hole.
             taken.hole = false;
             if (excerpt.hasEvents()) {
                 taken.lostThrough = Position.ZERO;
@@ -230,7 +247,7 @@ public final class ArchiveCopy {
             return;
         }
         if (otherEnd != null && taken.count == 0) {
-            // An archive that is made from this copy must leave everything up to there to the earlier one.
+            // A rebuild from this copy must take all events up to here from the earlier copy.
             taken.totals.last = Position.max(taken.totals.last, last);
         }
         taken.lacksSome |= taken.hole || (excerpt.isWaypoint() && excerpt.compareKey(taken.totals.last) > 0);
@@ -253,9 +270,9 @@ public final class ArchiveCopy {
         taken.take(excerpt);
     }
 
-    /** The totals before a place: those of the last waypoint, and the excerpts behind that. */
+    /** The totals before an address: those of the last waypoint, plus the excerpts after that waypoint. */
     private static ArchiveTotals totalsBefore(ReaderLease lease, ExcerptAddress place) {
-        // The first excerpt of a file is a waypoint, which tells about everything before that file.
+        // A file's first excerpt is a waypoint with the totals of all earlier files, so it is always read.
         long end = Math.max(1, place.index());
         // In a long file each day has a waypoint, so a short way back is mostly enough.
         for (long distance = NEAR_WAYPOINT; ; distance = Recovery.WINDOW) {
@@ -274,7 +291,9 @@ public final class ArchiveCopy {
         }
     }
 
-    /** Everything that is remembered of producers at the end of the copy; without excerpts if there never was a producer. */
+    /**
+     * A checkpoint with the producers' requests at the end of the copy; without excerpts if there never was a producer.
+     */
     public Part producers() {
         ArchiveTotals end = totals;
         Taken taken = new Taken(0);
@@ -290,7 +309,10 @@ public final class ArchiveCopy {
         return new Part(taken.whole(), taken.wholeCount, last, last, 0);
     }
 
-    /** A pruning moves the requests of its files into a checkpoint at the archive's end, which the copy may not have reached. */
+    /**
+     * Reads the producers' requests within some bounds. If their files were pruned, uses the checkpoint that the
+     * pruning wrote at the archive's end, without the requests beyond this copy.
+     */
     private Map<Integer, List<StoredRequest>> requests(ProducerBounds bounds) {
         Map<Integer, List<StoredRequest>> read = archive.producers(bounds);
         if (!hasLeft(bounds.from())) {
@@ -314,7 +336,7 @@ public final class ArchiveCopy {
         return Blanking.of(part, erasure);
     }
 
-    /** The number of all events up to one, from a part that has it. */
+    /** The number of events ever archived up to {@code event}, computed from a part that has this event. */
     public static long eventsThrough(Position event, byte[] part) {
         ArchiveTotals before = new ArchiveTotals();
         Excerpt excerpt = new Excerpt();
@@ -354,13 +376,13 @@ public final class ArchiveCopy {
         return totals == null ? 0 : totals.events;
     }
 
-    /** Excerpts of one part. What stands behind the last event belongs to the next part. */
+    /** Collects the excerpts of one part. Excerpts after the last event are left for the next part. */
     private static final class Taken {
         private final int bytesWanted;
         private final ByteArrayOutputStream bytes = new ByteArrayOutputStream();
         private int count;
         private int blockBytes;
-        /** True if something unreadable was passed, and the copy doesn't tell that yet. */
+        /** True if unreadable excerpts were skipped, and the copy has no marker for that hole yet. */
         private boolean hole;
         /** True if the part has a hole anywhere. */
         private boolean lacksSome;
@@ -410,7 +432,7 @@ public final class ArchiveCopy {
             wholeCount = count;
         }
 
-        /** Forgets the totals of what stands behind the last event. */
+        /** Resets the totals to the last event, because later excerpts belong to the next part. */
         void leaveRest() {
             ArchiveTotals before = wholeTotals;
             totals = before == null ? totals : before;

@@ -4,11 +4,11 @@ import dev.tidemark.event.id.Position;
 import java.util.Map;
 
 /**
- * The end of an archive, as the archive itself proves it, and the counts up to there.
+ * The verified end of an archive, and the counts up to there.
  *
  * @param watermark the last trusted event id; {@link Position#ZERO} if there is none
  * @param stripes counts of each stripe; a stripe without any is left out
- * @param missing events that were archived and are gone, though nobody asked for their removal; as found when the archive was opened
+ * @param missing archived events whose files were lost rather than pruned, as found when the archive was opened
  */
 public record ArchiveCount(Position watermark, Map<Integer, StripeCount> stripes, long missing) {
     public ArchiveCount {

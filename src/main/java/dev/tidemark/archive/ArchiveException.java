@@ -2,7 +2,7 @@ package dev.tidemark.archive;
 
 import org.jspecify.annotations.Nullable;
 
-/** The archive of a stream couldn't be written, forced or read. */
+/** The archive of a stream couldn't be written, fsynced or read. */
 public final class ArchiveException extends RuntimeException {
     private static final long serialVersionUID = 1L;
 
@@ -10,7 +10,7 @@ public final class ArchiveException extends RuntimeException {
     public enum Kind {
         /** No space left for a slice. */
         DISK_FULL,
-        /** The file system refused, or a force failed. */
+        /** The file system reported an error, for example in an fsync. */
         IO,
         /** The data on disk can't be trusted. */
         DAMAGED,

@@ -22,18 +22,19 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Merges the archives of a spread stream's members into one archive, in which member i is stripe i. The result has no hole: it begins behind
- * the highest position that a member has pruned, and ends at a cut that all members have reached. A loss stands behind all events that lie
- * within it, so that a reader who starts among these is told, too. Blocks; one thread.
+ * Merges the archives of a spread stream's members into one archive, in which member i is stripe i. The result covers
+ * only the range that all members have: it begins after the highest position that any member has pruned, and ends at a
+ * cut that all have reached. The record of a loss follows all events within the loss, so that a reader who starts among
+ * them gets the gap too. Blocks; one thread.
  */
 public final class ArchiveMerge {
     private static final int PART_BYTES = 64 << 10;
 
     /**
-     * A member.
+     * One member to merge.
      *
      * @param archive open, as a restore has written it
-     * @param lossesAtEnd losses behind its last event
+     * @param lossesAtEnd losses after its last event
      */
     public record Member(StreamArchive archive, List<Gap> lossesAtEnd) {}
 
@@ -122,7 +123,8 @@ public final class ArchiveMerge {
     /**
      * An event's excerpt, or missing ordinals.
      *
-     * @param place the event's id; missing ordinals stand behind the events up to here
+     * @param place the position in the merged order: the event's id, or the position after whose events the missing
+     *     ordinals are written
      */
     @SuppressWarnings("ArrayRecordComponent") // nobody compares items
     private record Item(
@@ -138,7 +140,7 @@ public final class ArchiveMerge {
         private final ArchiveCopy copy;
         private final Deque<Item> items = new ArrayDeque<>();
 
-        /** Missing ordinals whose place depends on the next event. */
+        /** Missing ordinals whose position depends on the next event. */
         private final List<Missing> waiting = new ArrayList<>();
 
         private final ProducerCheckpoint.Join checkpoint = new ProducerCheckpoint.Join();
@@ -198,7 +200,8 @@ public final class ArchiveMerge {
 
         private void take(Excerpt excerpt) {
             if (excerpt.marksHole()) {
-                // Only a loss can span the events of other members. A hole has no ordinal, so it repeats the last one.
+                // Write the hole as a loss, because only a loss can span the events of other members. A hole has no
+                // ordinal, so the loss repeats the last one.
                 long ordinal = Math.max(
                         1,
                         excerpt.stripesBefore()
@@ -244,7 +247,10 @@ public final class ArchiveMerge {
             waiting.clear();
         }
 
-        /** Keeps the losses that begin below the cut. Nobody knows the size of those at the end, so each gets one ordinal. */
+        /**
+         * Ends the member at the cut, and keeps the losses that begin below the cut. The size of a loss at the end is
+         * unknown, so each gets one ordinal.
+         */
         private void end() {
             ended = true;
             waiting.removeIf(missing -> missing.lost && !missing.after.isBefore(cut));
@@ -261,7 +267,10 @@ public final class ArchiveMerge {
             }
         }
 
-        /** Only a later checkpoint may know the requests whose events the member has pruned. */
+        /**
+         * The member's requests of producers at the cut. Includes those whose events are pruned, which only a later
+         * checkpoint may know.
+         */
         List<StoredRequest> requestsAtCut() {
             List<StoredRequest> all = new ArrayList<>(requests);
             member.archive.producers().values().stream()

@@ -6,11 +6,11 @@ import dev.tidemark.event.id.Gap;
 import java.util.List;
 
 /**
- * Some events of an archive, in rising order.
+ * One page of an archive's events, in ascending order.
  *
  * @param events may be empty
  * @param gaps gaps in the part of the range that the page covers
- * @param more true if the range goes on behind the page (in reverse: before the page)
+ * @param more true if the range continues after the page (in reverse: before the page)
  */
 public record ArchivePage(Chunk events, List<Gap> gaps, boolean more) {
     public ArchivePage {

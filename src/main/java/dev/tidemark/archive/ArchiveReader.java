@@ -10,21 +10,24 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reads one stream's archive up to its watermark. Any thread may ask for the figures. {@link #read} and {@link #readReverse} block, so only
- * workers may call them, several at once.
+ * Reads one stream's archive up to its watermark. Any thread may ask for positions, counts and sizes. {@link #read} and
+ * {@link #readReverse} block, so only workers may call them, several at once.
  */
 public interface ArchiveReader {
     /** W: the highest folded event id; {@link Position#ZERO} before the first fold. Never goes back. */
     Position watermark();
 
-    /** The watermark that clients see. A shard shows only the part that its next owner will find, so that it never goes back for them. */
+    /**
+     * The watermark that clients see. A shard shows only the part that its next owner will find, so that the value
+     * never goes back after a take-over.
+     */
     default Position shownWatermark() {
         return watermark();
     }
 
     /**
-     * The end of the readable part. That is W, unless files were lost while the server runs. Then it is the end of what is left, and events
-     * above are read from the live log until they are folded again.
+     * The end of the readable part. That is W, unless files were lost while the server was running. Then it is the end
+     * of the remaining files, and later events are read from the live log until they are folded again.
      */
     Position readableThrough();
 
@@ -40,8 +43,8 @@ public interface ArchiveReader {
     long events();
 
     /**
-     * The parts before {@link #earliest} that are gone with whole files: first the one that retention has pruned, up to its last event, then
-     * one that was lost. Most archives have neither.
+     * The ranges before {@link #earliest} whose files are gone: first the pruned range, and then a lost one. Most
+     * archives have neither.
      */
     List<Gap> removed();
 
@@ -59,7 +62,10 @@ public interface ArchiveReader {
     /** The counts up to W. Call {@link #open} first. */
     ArchiveCount count();
 
-    /** Brings watermark and figures up to date with the files on disk. Only the first call does that; later ones are cheap. Blocks. */
+    /**
+     * Loads watermark, counts and sizes from the files on disk. Only the first call does that; later ones are cheap.
+     * Blocks.
+     */
     void open();
 
     /** False if this process knows only the archive's end, as an interim owner does. */
@@ -67,43 +73,47 @@ public interface ArchiveReader {
         return true;
     }
 
-    /** True if events behind a position may have to be fetched from another machine, which can take long. Any thread. */
+    /** True if events after a position may have to be fetched from another machine, which can take long. Any thread. */
     default boolean isFar(Position after) {
         return false;
     }
 
-    /** The same for a page of {@link #readReverse}. */
+    /** Like {@link #isFar(Position)}, for a page of {@link #readReverse}. */
     default boolean isFar(Position before, Position from) {
         return false;
     }
 
     /**
-     * The oldest events with {@code after < id <= through}.
+     * Reads the oldest events with {@code after < id <= through}.
      *
-     * @param through cut at the watermark
-     * @param eventsMax at most so many
-     * @param bytesMax the page ends behind the event that reaches this; at least one event comes if there is one
+     * @param through capped at the watermark
+     * @param eventsMax most events in the page
+     * @param bytesMax the page ends with the event that reaches this size, so it has at least one event if there is one
      * @throws ArchiveException if the archive can't be read; a damaged part is a gap in the page, not an error
      */
     ArchivePage read(Position after, Position through, int eventsMax, int bytesMax);
 
     /**
-     * The newest events with {@code from <= id < before}, in a page of rising order.
+     * Reads the newest events with {@code from <= id < before}. The page is in ascending order.
      *
-     * @param before cut above the watermark
+     * @param before capped just above the watermark
      * @throws ArchiveException as {@link #read}
      */
     ArchivePage readReverse(Position before, Position from, int eventsMax, int bytesMax);
 
     /**
-     * Like {@link #read(Position, Position, int, int)}, but may leave out events that don't pass the sieve, and counts them there. They also
-     * count for {@code bytesMax}, at a discount. The oldest and the newest event of the page's range stay.
+     * Like {@link #read(Position, Position, int, int)}, but may omit events that don't pass a filter. Omitted events
+     * are counted in the sieve, and count towards {@code bytesMax} at a discount. The oldest and the newest event of
+     * the page's range are always included.
      */
     default ArchivePage read(Position after, Position through, int eventsMax, int bytesMax, @Nullable Sieve sieve) {
         return read(after, through, eventsMax, bytesMax);
     }
 
-    /** The same in reverse. */
+    /**
+     * Like {@link #readReverse(Position, Position, int, int)}, but may omit events that don't pass a filter, as a
+     * forward read does.
+     */
     default ArchivePage readReverse(
             Position before, Position from, int eventsMax, int bytesMax, @Nullable Sieve sieve) {
         return readReverse(before, from, eventsMax, bytesMax);
@@ -116,10 +126,10 @@ public interface ArchiveReader {
     ArchiveCopy copy(Position after);
 
     /**
-     * The packed copy of events that aren't on the local disk any more.
+     * Reads the tier's segment for events that are no longer on the local disk.
      *
-     * @return gives the segment that has the next event above a position, piece by piece, the last one empty; null if {@link #copy} has that
-     *     event
+     * @return a supplier of the bytes of the segment with the next event above a position, ending with an empty array;
+     *     null if {@link #copy} has that event
      */
     default @Nullable Supplier<byte[]> copiedSegment(Position after) {
         return null;
@@ -130,7 +140,7 @@ public interface ArchiveReader {
         return null;
     }
 
-    /** The number of events that were ever archived up to one that is still there. Blocks. */
+    /** The number of events ever archived up to {@code event}, which must still exist. Blocks. */
     default long eventsThrough(Position event) {
         return ArchiveCopy.eventsThrough(event, copy(event.previous()).next(1).excerpts());
     }

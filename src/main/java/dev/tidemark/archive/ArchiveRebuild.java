@@ -25,9 +25,10 @@ import java.util.TreeMap;
 import java.util.function.LongConsumer;
 
 /**
- * Writes the archive of a stream anew, from the excerpts of {@link ArchiveCopy}. The first waypoint tells what was pruned before them. Every
- * later one, and the end of each copy, tells how many events there should be by now. If there are fewer, because a part was damaged or is
- * missing, the rest is archived as lost, so that readers are told. Blocks; one thread.
+ * Writes a stream's archive from the excerpts of an {@link ArchiveCopy}. The first waypoint has the totals of the
+ * pruned events. Every later waypoint, and the end of each copy, says how many events there should be by then. If there
+ * are fewer, because a part was damaged or missing, the difference is archived as lost, so that readers get a gap.
+ * Blocks; one thread.
  */
 public final class ArchiveRebuild implements AutoCloseable {
     private final Archive archives;
@@ -45,19 +46,22 @@ public final class ArchiveRebuild implements AutoCloseable {
     private Position sliceEnd = Position.ZERO;
     /** The last event. */
     private Position last = Position.ZERO;
-    /** Everything up to here was compared with what a waypoint says. */
+    /** The counts up to this position were compared with a waypoint's totals. */
     private Position compared = Position.ZERO;
 
     /** Totals of what is left out at the beginning. */
     private ArchiveTotals before = new ArchiveTotals();
 
-    /** Records of missing events behind the last event that was left out. They are for readers of the next event, so they stay if that does. */
+    /**
+     * Records of missing ordinals after the last omitted event. Readers of the next event need them, so they are
+     * written if that event is kept.
+     */
     private final List<Runnable> missingSince = new ArrayList<>();
 
-    /** The totals without these records. */
+    /** The totals before the records in {@link #missingSince}. */
     private ArchiveTotals beforeMissing = before;
 
-    /** End of a place that the copy couldn't read, until the next event has come; else {@link Position#ZERO}. */
+    /** End of a hole that the copy has marked, until the next event has come; otherwise {@link Position#ZERO}. */
     private Position holeThrough = Position.ZERO;
 
     /** End of the last loss that was archived. */
@@ -98,7 +102,10 @@ public final class ArchiveRebuild implements AutoCloseable {
         events = builder();
     }
 
-    /** Goes on at the end of an archive of one stripe, whose ordinals have no holes. */
+    /**
+     * Returns a rebuild that appends to an existing archive. That archive must have one stripe, and no holes in its
+     * ordinals.
+     */
     public static ArchiveRebuild continuing(Archive archives, StreamRecord record) {
         ArchiveRebuild rest = new ArchiveRebuild(archives, record, Position.ZERO, foldMs -> {});
         ArchiveCount end = rest.archive.end();
@@ -120,9 +127,9 @@ public final class ArchiveRebuild implements AutoCloseable {
     }
 
     /**
-     * Takes whole excerpts, one behind the other. Those that came before are passed over, so parts may overlap.
+     * Adds concatenated excerpts. Excerpts that were added before are skipped, so parts may overlap.
      *
-     * @throws ArchiveException if one of them isn't good, or if the disk refuses
+     * @throws ArchiveException if an excerpt is damaged, or if a write fails
      */
     public void take(byte[] excerpts) {
         int at = 0;
@@ -149,7 +156,10 @@ public final class ArchiveRebuild implements AutoCloseable {
         }
     }
 
-    /** Lets the new archive have blocks, because the copy has some. Whoever can read the one can read the other. */
+    /**
+     * Lets the new archive have blocks, because the copy has some. Any release that can read the copy can then read the
+     * archive.
+     */
     void useBlocks() {
         archives.writeBlocksWhen(() -> true);
     }
@@ -182,7 +192,7 @@ public final class ArchiveRebuild implements AutoCloseable {
         }
     }
 
-    /** A step that writes a record of missing events, into the archive. */
+    /** Returns a task that appends this record of missing ordinals to the new archive. */
     private Runnable copyOfMissing(Excerpt excerpt) {
         int stripe = excerpt.stripe();
         OrdinalRange ordinals = excerpt.ordinals();
@@ -219,7 +229,7 @@ public final class ArchiveRebuild implements AutoCloseable {
         missingSince.forEach(Runnable::run);
     }
 
-    /** Notes the totals of what was left out. */
+    /** Records the omitted events as pruned. */
     private void noteLeftOut() {
         if (before.cycle != RollFiles.NONE) {
             foldMs.accept(rollFiles.startMs(before.cycle));
@@ -245,15 +255,16 @@ public final class ArchiveRebuild implements AutoCloseable {
     }
 
     /**
-     * Notes that excerpts are missing here. The next totals tell how many events went with them. If nothing came before, nobody knows which of
-     * them had been pruned, and all count as lost.
+     * Declares that excerpts are missing here. The next totals show how many events they had. If nothing came before,
+     * it is unknown which of those events had been pruned, so all count as lost.
      */
     public void skip() {
         begin();
     }
 
     /**
-     * Compares the archive with the totals that it should have by now, and archives as lost what they count and nobody has seen.
+     * Compares the archive with the totals at the end of a copy, and archives any events that they count but that
+     * haven't come as lost.
      *
      * @param end from {@link ArchiveCopy#end}
      */
@@ -299,7 +310,10 @@ public final class ArchiveRebuild implements AutoCloseable {
 
     // ---- writing
 
-    /** Tells readers of a hole before an event. If that event stands where it arrived, the lower ordinals that are missing were in the hole. */
+    /**
+     * Records a hole before an event. If the event is sorted at its time of arrival, all missing lower ordinals were in
+     * the hole, and are archived as lost.
+     */
     private void hole(Excerpt next) {
         List<OrdinalRange> gone = next.entry().equals(next.key())
                 ? of(next.stripe()).ordinals.missingThrough(next.ordinal() - 1)
@@ -315,8 +329,9 @@ public final class ArchiveRebuild implements AutoCloseable {
     }
 
     /**
-     * Reports a hole if the totals name an event that hasn't come, and no loss covers it. The counts don't show such a hole if the server has
-     * lost events of the copy, and has given their ordinals again. Its size is unknown, so it counts as one event.
+     * Records a hole if the totals name an event that hasn't come, and no loss covers it. The counts don't show such a
+     * hole if the server lost events of the copy and assigned their ordinals again. The hole's size is unknown, so it
+     * counts as one event.
      */
     private void uncountedHole(Position next) {
         if (compared.isAfter(last)
@@ -388,7 +403,7 @@ public final class ArchiveRebuild implements AutoCloseable {
         return last;
     }
 
-    /** Writes what is left, forces everything, and lets readers see it. */
+    /** Appends the remaining events, fsyncs, and publishes W. */
     public void publish() {
         flush();
         if (written) {

@@ -12,8 +12,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Missing or damaged files of archives, as far as a start, a look at the folders, a read or a check found them. Readers see the events of
- * such a file as a gap; this list is for the people who look after the disk. Any thread.
+ * The list of missing or damaged archive files that a start, a check or a read has found. The list is for operators.
+ * Readers get a gap for the events of such a file. Any thread.
  */
 public final class ArchiveTroubles {
     /** Greatest number of troubles that are remembered and logged. */
@@ -26,7 +26,7 @@ public final class ArchiveTroubles {
      *
      * @param file its name
      * @param what description of the fault
-     * @param byLook true if a look at the folder found it; a later look sees when the file is back
+     * @param byLook true if a quick check of the folder found it; a later quick check notices when the file is back
      */
     public record Trouble(StreamId stream, String file, String what, boolean byLook) {
         @Override
@@ -37,20 +37,23 @@ public final class ArchiveTroubles {
 
     private final List<Trouble> troubles = new CopyOnWriteArrayList<>();
 
-    /** Damaged files that were put aside, by stream. They are named until somebody removes them, also after a restart. */
+    /** Damaged files that were put aside, by stream. They are reported until an operator removes them, also after a restart. */
     private final Map<StreamId, List<Path>> aside = new ConcurrentHashMap<>();
 
     /** Warnings of streams whose newest file may soon take no more events. */
     private final Map<StreamId, String> filling = new ConcurrentHashMap<>();
 
-    /** Notes a warning that holds until the stream has {@link #rolled}. */
+    /**
+     * Records a warning that a stream's newest file is filling up. The warning lasts until the stream has {@link
+     * #rolled}.
+     */
     public void fillsUp(StreamId stream, String warning) {
         if (filling.put(stream, warning) == null) {
             LOG.warn("{}", warning);
         }
     }
 
-    /** Notes that a stream begins a new file. */
+    /** Records that a stream begins a new file. */
     public void rolled(StreamId stream) {
         filling.remove(stream);
     }
@@ -60,7 +63,7 @@ public final class ArchiveTroubles {
         return filling.values().stream().findAny().orElse("");
     }
 
-    /** Takes the paths of a stream's damaged files that were put aside, as a look at its folder found them. */
+    /** Sets the paths of a stream's damaged files that were put aside, as a quick check found them. */
     public void putAside(StreamId stream, List<Path> files) {
         if (files.isEmpty()) {
             aside.remove(stream);
@@ -109,7 +112,7 @@ public final class ArchiveTroubles {
     }
 
     /**
-     * Takes the result of a look at a folder: notes what is wrong there, and forgets what no longer is.
+     * Records the result of a folder's quick check: adds its faults, and drops those that have ended.
      *
      * @param wrong descriptions of the faults, by file
      */
@@ -121,7 +124,7 @@ public final class ArchiveTroubles {
     }
 
     /**
-     * Takes the result of a complete check of an archive: forgets the good files.
+     * Records the result of a complete check of an archive: drops the troubles of the files that are intact.
      *
      * @param damaged names of the damaged files
      */
@@ -130,9 +133,9 @@ public final class ArchiveTroubles {
     }
 
     /**
-     * Notes that the events which a file lacked are folded again.
+     * Records that the events which a file lacked are folded again.
      *
-     * @param lost number of events that couldn't be folded again; if there are any, the file stays remembered
+     * @param lost number of events that couldn't be folded again; if there are any, the file stays in the list
      */
     public void mended(StreamId stream, String file, long lost) {
         if (lost == 0) {
@@ -140,7 +143,7 @@ public final class ArchiveTroubles {
         }
     }
 
-    /** Notes that all files older than {@code oldest} were pruned. Their names sort by time. */
+    /** Drops the troubles of the files older than {@code oldest}, which were pruned. File names sort by time. */
     public void pruned(StreamId stream, String oldest) {
         forget(stream, trouble -> trouble.file().compareTo(oldest) < 0);
     }

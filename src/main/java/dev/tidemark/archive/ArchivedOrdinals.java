@@ -15,10 +15,11 @@ import org.jspecify.annotations.Nullable;
 /**
  * The ordinals of one stripe that a part of an archive accounts for.
  *
- * @param ranges ordinals of events, and those that are void or lost; in no order
+ * @param ranges ordinals of events, and those that are void or lost; in no particular order
  * @param last highest ordinal of an event; 0 if there is none
  * @param lastEntry entry id of that event; {@link Position#ZERO} if there is none
- * @param untold a loss that is announced behind the archive's last event, so that a reader who stops at W isn't told; null if there is none
+ * @param untold a loss that is recorded after the archive's last event, so that a reader who stops at W doesn't get it;
+ *     null if there is none
  */
 public record ArchivedOrdinals(
         List<OrdinalRange> ranges,
@@ -67,7 +68,7 @@ public record ArchivedOrdinals(
         private Position lastEntry = Position.ZERO;
         private @Nullable Gap untold;
 
-        /** Notes that an event of some stripe follows, with which readers are told of earlier losses. */
+        /** Records that an event of any stripe follows. Readers get the earlier losses with that event. */
         void told() {
             untold = null;
         }

@@ -3,9 +3,12 @@ package dev.tidemark.archive;
 import dev.tidemark.event.id.Position;
 import org.jspecify.annotations.Nullable;
 
-/** The excerpts of an {@link ArchiveCopy}, in blocks that lie in rising order. Every block but a checkpoint of producers ends with an event. */
+/**
+ * The excerpts of an {@link ArchiveCopy}, stored as an ascending sequence of segment blocks. Such a block is a run of
+ * excerpts, not one compressed block of events. Every block ends with an event, unless it is a checkpoint of producers.
+ */
 public interface CopiedBlocks {
-    /** The place of a block. */
+    /** The address of a block. */
     record Place(int segment, int block) {
         /** True for the first block of the copy. */
         boolean isFirst() {
@@ -24,7 +27,7 @@ public interface CopiedBlocks {
     Place previous(Place place);
 
     /**
-     * The excerpts of a block, one behind the other; null if the block is damaged.
+     * The concatenated excerpts of a block; null if the block is damaged.
      *
      * @throws ArchiveException if the copy can't be reached
      */

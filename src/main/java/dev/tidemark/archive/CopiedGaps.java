@@ -4,7 +4,10 @@ import dev.tidemark.archive.format.Excerpt;
 import dev.tidemark.event.id.Position;
 import org.jspecify.annotations.Nullable;
 
-/** Finds the gaps for damaged or lost events inside one copy of an archive, without unpacking events. One thread. */
+/**
+ * Finds the end of the last gap, of damaged or lost events, in one copy of an archive. Decompresses no events. One
+ * thread.
+ */
 public final class CopiedGaps {
     private final Excerpt excerpt = new Excerpt();
     /** The highest key so far; null before the first excerpt. */

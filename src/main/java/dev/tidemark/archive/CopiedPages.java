@@ -12,7 +12,10 @@ import dev.tidemark.event.id.Position;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
-/** Makes pages of a copied archive: the same events and gaps that the archive itself would give. Blocks; one thread. */
+/**
+ * Reads pages from a copy of an archive, such as the tier's: the same events and gaps that the archive itself would
+ * return. Blocks; one thread.
+ */
 public final class CopiedPages {
     private final CopiedBlocks blocks;
     private final Generation generation;
@@ -81,7 +84,7 @@ public final class CopiedPages {
         return at >= 0;
     }
 
-    /** Loads the excerpt at a place; returns the place behind it, or -1 if none stands there. */
+    /** Loads the excerpt at an offset. Returns the offset after it, or -1 if there is no valid excerpt. */
     static int load(Excerpt excerpt, byte[] block, int at) {
         int left = block.length - at;
         int claimed = left < ExcerptCodec.HEAD_BYTES ? -1 : ExcerptCodec.intAt(block, at + ExcerptCodec.LENGTH_AT);
@@ -92,7 +95,10 @@ public final class CopiedPages {
         return excerpt.check(claimed) ? at + claimed : -1;
     }
 
-    /** Gives excerpts from a place on to {@code taker} until that returns false. Returns false if the block is damaged. */
+    /**
+     * Passes the excerpts from an offset on to {@code taker}, until that returns false. Returns false if the block is
+     * damaged.
+     */
     private boolean each(byte[] block, int from, Predicate<Excerpt> taker) {
         int at = from;
         count = 0;
@@ -109,7 +115,7 @@ public final class CopiedPages {
         return true;
     }
 
-    /** The place behind the last event at or below a position: what stands there belongs to the next event. */
+    /** The offset after the last event at or below a position. Any records there belong to the next event. */
     private int behind(byte[] block, Position after) {
         int behind = 0;
         int at = load(excerpt, block, 0);

@@ -8,7 +8,10 @@ import dev.tidemark.event.id.Generation;
 import dev.tidemark.event.id.Position;
 import dev.tidemark.event.settings.StreamSettings;
 
-/** Tells those who keep a copy of an archive which roll file its events belong to. Files have rising numbers. See {@link RollRule}. */
+/**
+ * Maps events to the numbers of their roll files, for code that keeps a copy of an archive. The numbers rise with time.
+ * See {@link RollRule}.
+ */
 public final class FileRule {
     /** Stands for "no file". */
     public static final int NONE = RollFiles.NONE;
@@ -19,7 +22,7 @@ public final class FileRule {
         rule = RollRule.of(RollFiles.of(roll), generation);
     }
 
-    /** False if only {@link #fileAt} can tell the file. */
+    /** True if an id determines its file. Otherwise only {@link #fileAt} does. */
     public boolean idsTellTime() {
         return rule.idsTellTime();
     }

@@ -11,7 +11,10 @@ import java.nio.file.Files;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
-/** The use of long files in one data directory: each stream's {@link FileBounds}, and the format that the first long file begins. Any thread. */
+/**
+ * Controls the use of long files in one data directory: supplies each stream's {@link FileBounds}, and raises the
+ * stored format before the first long file. Any thread.
+ */
 public final class LongFiles {
     /** Name of the file that makes long files the default of a data directory. */
     public static final String BY_DEFAULT = "long-files";
@@ -19,7 +22,7 @@ public final class LongFiles {
     /** The value of {@code archive.file_bytes} that leaves the choice to the data directory. */
     public static final long DEFAULT = -1;
 
-    /** For archives that write daily files alone. They read long files all the same. */
+    /** For archives that write only daily files. They can still read long files. */
     public static final LongFiles NONE = new LongFiles(null, stream -> FileBounds.DAILY);
 
     /**
@@ -66,7 +69,10 @@ public final class LongFiles {
         return data != null && data.format() >= StoredFormat.LONG_FILES;
     }
 
-    /** Shuts earlier releases out. Must have returned before a file takes a later day. Blocks. */
+    /**
+     * Raises the data directory's format, so that earlier releases refuse it. Must return before a file gets events of
+     * a later day. Blocks.
+     */
     public void begin() throws IOException {
         if (data != null && !mayExist()) {
             data.mark(StoredFormat.LONG_FILES);

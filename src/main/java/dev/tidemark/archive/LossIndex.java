@@ -8,8 +8,9 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The pages of an archive that have records of lost events. A record stands at the end of its gap, any number of events after the
- * beginning. The index grows page by page, and skips the parts in which the archive's totals count no loss. Immutable.
+ * An index of the pages of an archive that have records of lost events. A record lies at the end of its gap, which may
+ * be many events after the gap's start. So a read that ends inside a gap needs this index to find the record. The index
+ * grows page by page, and skips the parts in which the archive's totals count no loss. Immutable.
  *
  * @param after the index begins above this position
  * @param through the index is complete up to here
@@ -23,7 +24,7 @@ public record LossIndex(
     public static final int PAGE_EVENTS = 5_000;
     public static final int PAGE_BYTES = 2 << 20;
 
-    /** A range that fits into one page, and the lowest beginning of its gaps. */
+    /** A range that fits into one page, and the lowest start of the gaps recorded in it. */
     public record Page(Position after, Position through, Position lowest) {}
 
     /** An index that begins at or below a position, and uses what {@code known} has. */
@@ -57,7 +58,10 @@ public record LossIndex(
         return new LossIndex(after, later.through, all, later.later);
     }
 
-    /** Goes on from a page's end as long as the count of lost events stays. The steps double, and then halve down to the page's time. */
+    /**
+     * Skips ahead from a page's end while the count of lost events stays the same. The steps double, and then halve
+     * down to the page's time span.
+     */
     private static Position beforeNextLoss(ArchiveReader archive, Chunk events, Position end) {
         Position last = events.last();
         long lost = archive.lostBefore(last.previous());

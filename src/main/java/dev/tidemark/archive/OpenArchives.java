@@ -9,11 +9,17 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.function.Predicate;
 
-/** The archives whose files may be open, of all shards together. Beyond a limit, those that were used first are closed. Any thread. */
+/**
+ * Limits the number of archives with open files, for all shards together. Beyond the limit, the least recently used
+ * ones are closed. Any thread.
+ */
 public final class OpenArchives {
     private static final int MIN = 200;
 
-    /** Each archive has two mappings. These stay within a quarter of what Linux allows a process by default. */
+    /**
+     * Each archive has two memory mappings. This limit keeps them within a quarter of Linux's default limit for a
+     * process.
+     */
     private static final int MAX = 8_000;
 
     private static final int DESCRIPTORS_EACH = 3;
@@ -21,14 +27,17 @@ public final class OpenArchives {
 
     private final int max;
 
-    /** The one used last is at the end. The value is true if it was used since {@link #unused}. Guarded by itself. */
+    /**
+     * In order of use, the most recent last. The value is true if the archive was used since {@link #unused}. Guarded
+     * by itself.
+     */
     private final LinkedHashMap<StreamArchive, Boolean> open = new LinkedHashMap<>(16, 0.75f, true);
 
     public OpenArchives(int max) {
         this.max = max;
     }
 
-    /** As many as the limits of this process bear. */
+    /** Derives the limit from this process's file descriptors and heap. */
     public static OpenArchives ofProcess() {
         long descriptors = ManagementFactory.getOperatingSystemMXBean() instanceof UnixOperatingSystemMXBean unix
                 ? unix.getMaxFileDescriptorCount()
@@ -42,7 +51,7 @@ public final class OpenArchives {
         return (int) Math.max(MIN, Math.min(MAX, borne));
     }
 
-    /** Notes that an archive's files are in use, and closes those of others if too many are open. */
+    /** Records that an archive's files are in use, and closes those of others if too many are open. */
     void used(StreamArchive stream) {
         List<StreamArchive> victims = new ArrayList<>();
         synchronized (open) {
@@ -65,7 +74,7 @@ public final class OpenArchives {
         }
     }
 
-    /** Those of some archives that weren't used since the last call for them. */
+    /** The matching archives that weren't used since the last call that matched them. */
     List<StreamArchive> unused(Predicate<StreamArchive> among) {
         List<StreamArchive> unused = new ArrayList<>();
         synchronized (open) {

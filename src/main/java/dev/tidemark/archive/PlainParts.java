@@ -19,6 +19,8 @@ public final class PlainParts {
     }
 
     /**
+     * Returns the next part.
+     *
      * @param bytes the part ends with the block or event that reaches this size
      * @throws ArchiveException if an excerpt is damaged
      */

@@ -14,23 +14,24 @@ import java.nio.file.StandardCopyOption;
 import java.util.List;
 
 /**
- * Gives the history of a stream another name, and its old name to a new, empty stream. Nothing is copied. The steps have this order:
+ * Renames a stream with its history, and creates a new, empty stream under the old name. Nothing is copied. The steps
+ * have this order:
  *
  * <pre>
- *   1 note    the file {@code renamed} in the stream's folder gets both new records; forced. This decides it
+ *   1 note    the file {@code renamed} in the stream's folder gets both new records; fsynced. This commits the renaming
  *   2 create  the new stream's folder and record
  *   3 record  the history's record gets the new name
  *   4 move    the history's folder
- *   5 forget  the note
+ *   5 forget  the file {@code renamed} is removed
  * </pre>
  *
- * If the process is killed after step 1, the next start finishes the rest. Blocks; one thread.
+ * <p>If the process is killed after step 1, the next start finishes the rest. Blocks; one thread.
  */
 final class Renaming {
     static final String NOTE = "renamed";
     private static final int MOVED = 4;
 
-    /** One step. It may be done again. */
+    /** One step. Repeating it does no harm. */
     interface Step {
         void run() throws IOException;
     }
@@ -58,7 +59,7 @@ final class Renaming {
         return Files.exists(folder.resolve(NOTE));
     }
 
-    /** Finishes what the note in a folder says. */
+    /** Finishes the renaming that a folder's marker file describes. */
     static void finish(Path root, Path folder) throws IOException {
         Renaming noted;
         try {

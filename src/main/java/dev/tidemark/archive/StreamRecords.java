@@ -28,20 +28,24 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The {@code stream.json} of every incarnation, in its folder {@code <data>/archive/<encoded name>/<generation>/}. These files decide which
- * streams there are. Each write is whole or not there, and on disk when the call returns. All calls block; one thread at a time for each
- * name.
+ * Reads and writes the records of streams: the file {@code stream.json} in each folder {@code <data>/archive/<encoded
+ * name>/<generation>/}. These files decide which streams with a folder exist. Each write is atomic, and fsynced when
+ * the call returns. All calls block; one thread at a time for each name.
  *
- * <p>A stream is deleted in this order: {@link #bury} (tombstone), the live log, {@link Archive#delete}, {@link #remove}. So the next start
- * can finish a deletion that a crash cut short. {@link #list} gives such streams as {@code unfinished}: tombstones, and incarnations of a
- * name that has a newer one. A {@link Renaming} that a crash cut short is finished by {@link #list} itself.
+ * <p>A stream is deleted in this order: {@link #bury} (tombstone), the live log, {@link Archive#delete}, {@link
+ * #remove}. So the next start can finish a deletion that a crash interrupted. {@link #list} returns such streams as
+ * {@code unfinished}: tombstones, and generations of a name that has a newer one. {@link #list} itself finishes an
+ * interrupted {@link Renaming}.
  */
 public final class StreamRecords {
     private static final Logger LOG = LoggerFactory.getLogger(StreamRecords.class);
 
     public static final String FILE = "stream.json";
 
-    /** Few enough to leave processor time to the event loop that connects to Redis meanwhile. */
+    /**
+     * Number of threads that read records at a start. Few enough to leave processor time to the event loop that
+     * connects to Redis meanwhile.
+     */
     private static final int READERS = 6;
 
     private final Path root;
@@ -90,8 +94,9 @@ public final class StreamRecords {
         }
 
         /**
-         * The same listing with the streams that only the live log knows: perhaps a disk isn't mounted yet. Until their folders are back,
-         * their names stay taken and their live logs are left alone. They take the place of older streams of the same names.
+         * Returns this listing with the streams that only Redis knows, marked as absent: perhaps a disk isn't mounted
+         * yet. Until their folders are back, their names stay taken and their live logs are left alone. They replace
+         * older streams of the same names.
          *
          * @param registry descriptions by {@link dev.tidemark.catalog.RecordText#description}, by the names of streams
          */
@@ -211,7 +216,7 @@ public final class StreamRecords {
     }
 
     /**
-     * True if a folder holds nothing, or only what a creation left that a crash cut short.
+     * True if a folder is empty, or holds only the temporary file of an interrupted creation.
      *
      * @param remove true to remove such a folder
      */
@@ -307,8 +312,9 @@ public final class StreamRecords {
     }
 
     /**
-     * Gives the history of a stream another name, and its old name to a new stream. Its archive must be closed. If the process is killed
-     * meanwhile, either nothing has changed or the next {@link #list} finishes it.
+     * Renames a stream with its history, and creates a new stream under the old name. The stream's archive must be
+     * closed. If the process is killed meanwhile, either nothing has changed or the next {@link #list} finishes the
+     * renaming.
      *
      * @param history the record that the old stream gets; its generation stays, and no stream may have the name
      * @param next the record of the new stream, which has the old name

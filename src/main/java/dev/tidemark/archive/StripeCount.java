@@ -25,17 +25,17 @@ public record StripeCount(long lastOrdinal, long uncounted, long events, long lo
         return Math.min(total(), lastOrdinal);
     }
 
-    /** The count for an archive from before there were counts: all its ordinals are taken for granted. */
+    /** The count for an archive of an older format without counts. All its ordinals are assumed to be present. */
     public static StripeCount uncounted(long lastOrdinal) {
         return new StripeCount(lastOrdinal, lastOrdinal, 0, 0, 0);
     }
 
-    /** The count with some events more, up to {@code ordinal}. */
+    /** This count with {@code more} events added, the last of which has {@code ordinal}. */
     public StripeCount events(long more, long ordinal) {
         return new StripeCount(Math.max(lastOrdinal, ordinal), uncounted, events + more, lost, voided);
     }
 
-    /** The count with ordinals more that have no event. */
+    /** This count with void or lost ordinals added. */
     public StripeCount missing(OrdinalRange ordinals, boolean areLost) {
         long lostNow = areLost ? ordinals.lostEvents() : 0;
         return new StripeCount(

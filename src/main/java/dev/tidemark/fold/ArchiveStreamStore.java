@@ -27,8 +27,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Stores streams in {@code stream.json} beside their archives, with a copy in Redis. Everything that touches the disk runs on the stream's
- * lane of the fold, which owns the archive.
+ * Creates, changes and deletes the streams that have their own folder. A stream's record is the file {@code
+ * stream.json} in that folder, and Redis has a copy. Disk writes run on the stream's lane, which owns the archive.
  */
 public final class ArchiveStreamStore implements RecordStore, KeyNote.Store {
     private static final Logger LOG = LoggerFactory.getLogger(ArchiveStreamStore.class);
@@ -40,15 +40,22 @@ public final class ArchiveStreamStore implements RecordStore, KeyNote.Store {
     private final FoldWorkers fold;
     private final BiConsumer<StreamRecord, Runnable> creating;
     private final ObjIntConsumer<StreamId> removed;
-    /** The streams that have a folder, deleted ones too until that is removed. Those with a row in the shared queue may be missing. */
+    /**
+     * The streams that have a folder. A deleted stream stays until its files are removed. A young stream may be absent,
+     * because its row in the shared queue names its folder.
+     */
     private final Map<StreamId, CatalogEntry> known = new ConcurrentHashMap<>();
 
-    /** The deleted streams of which something is left. A member may be made anew under the same id. */
+    /**
+     * Deleted streams whose removal is unfinished. Their ids can't be used yet, which matters for members of spread
+     * streams: a member may be created again under the same id.
+     */
     private final Set<StreamId> removing = ConcurrentHashMap.newKeySet();
 
     /**
-     * @param creating runs the write of each new stream's record, on the stream's lane
-     * @param removed is told, on the stream's lane, of each deleted stream of which only the tombstone is left, with its number of stripes
+     * @param creating wraps the write of each new stream's record, and must run that write; called on the stream's lane
+     * @param removed called on the stream's lane when only the tombstone of a deleted stream is left, with the stream's
+     *     number of stripes
      */
     public ArchiveStreamStore(
             Archive archive,
@@ -65,7 +72,7 @@ public final class ArchiveStreamStore implements RecordStore, KeyNote.Store {
         this.fold = fold;
     }
 
-    /** Adds a stream that the start has found. */
+    /** Registers a stream that has a folder, such as one that was found on disk at the start. */
     public void found(CatalogEntry stream) {
         known.put(stream.id(), stream);
     }
@@ -89,7 +96,8 @@ public final class ArchiveStreamStore implements RecordStore, KeyNote.Store {
     }
 
     /**
-     * Looks for missing files of a stream's archive. True if the newest ones were lost while the server runs. Blocks.
+     * Checks a stream's archive for missing files. Returns true if the newest files were lost while the server was
+     * running. Blocks.
      *
      * @see Archive#look
      */
@@ -97,7 +105,7 @@ public final class ArchiveStreamStore implements RecordStore, KeyNote.Store {
         return archive.look(record);
     }
 
-    /** Forgets a stream whose row in the shared queue names its folder. On its lane. */
+    /** Forgets an idle stream. Its row in the shared queue still names its folder. Call this on the stream's lane. */
     void forget(StreamId stream) {
         known.remove(stream);
     }
@@ -136,7 +144,7 @@ public final class ArchiveStreamStore implements RecordStore, KeyNote.Store {
         }
     }
 
-    /** Writes a record on the stream's lane. If the disk is missing or full, fails with a problem that tells the client to retry. */
+    /** Writes a record on the stream's lane. If the disk is missing or full, fails with an error that the client may retry. */
     private Future<Void> written(StreamRecord record, Runnable write) {
         return fold.of(record.id())
                 .exclusively(record.id(), Executors.callable(write))
@@ -155,7 +163,10 @@ public final class ArchiveStreamStore implements RecordStore, KeyNote.Store {
                         : failure);
     }
 
-    /** Buries the record of a half-created stream, so that it doesn't come back as a second stream of the same name. */
+    /**
+     * Undoes a failed creation. Writes a tombstone, so that the half-created stream doesn't come back as a second
+     * stream of the same name, and removes the rest later.
+     */
     private Future<Void> undo(StreamRecord record, Throwable failure) {
         return fold.of(record.id())
                 .exclusively(record.id(), () -> records.bury(record))
@@ -166,8 +177,9 @@ public final class ArchiveStreamStore implements RecordStore, KeyNote.Store {
     }
 
     /**
-     * Undoes a creation whose next attempt has the same id. So this leaves no tombstone and nothing for later. Redis gets no deletion either,
-     * because that could arrive late.
+     * Undoes the failed creation of a member, whose next attempt will use the same id. A tombstone or a delayed removal
+     * would hit that attempt, so only the record is removed, at once. The keys in Redis stay, because a deletion could
+     * arrive late.
      */
     private Future<Void> undoNow(StreamRecord record, Throwable failure) {
         known.remove(record.id());
@@ -175,9 +187,9 @@ public final class ArchiveStreamStore implements RecordStore, KeyNote.Store {
                 .transform(gone -> Future.failedFuture(asProblem(failure)));
     }
 
-    /** A failed creation of keys, as the client gets it. */
+    /** Converts a failure to create a stream's keys in Redis into the error for the client. */
     public static Throwable asProblem(Throwable failure) {
-        // Another server may have the prefix by now: then the client's next attempt reaches that one.
+        // Another server may own the key prefix by now. The client's retry then reaches that server.
         boolean retryable = failure instanceof LiveLogException refused
                 && (refused.kind().retryable() || refused.kind() == LiveLogException.Kind.REFUSED);
         return retryable
@@ -276,7 +288,7 @@ public final class ArchiveStreamStore implements RecordStore, KeyNote.Store {
                 .mapEmpty();
     }
 
-    /** Removes the last trace of a deleted stream. */
+    /** Removes the tombstone of a deleted stream, which is its last trace on disk. */
     public Future<Void> dropTombstone(StreamId stream) {
         return fold.of(stream)
                 .exclusively(stream, Executors.callable(() -> records.remove(stream)))

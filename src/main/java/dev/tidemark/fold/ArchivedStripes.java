@@ -18,10 +18,15 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Finds the ordinals of each stripe that an archive accounts for. Without an acceptance window, these are all ordinals up to the highest
- * one, because a stripe's events are folded in the order of their arrival. With a window, some earlier arrivals may still have to be
- * folded. Then the archive itself tells: the ordinals of its newest events are read, from one window before W on, and its count tells how
- * many lower ordinals it has. So a lost event can't pass for a folded one. On the fold/trim verticle.
+ * Finds the ordinals of each stripe that an archive accounts for, as events or as records of void or lost ordinals.
+ * Runs on the stream's lane.
+ *
+ * <p>Without an acceptance window, these are all ordinals up to the highest archived one, because a stripe's events are
+ * folded in the order of their arrival.
+ *
+ * <p>With a window, some earlier arrivals may not be folded yet. So the ordinals of the newest archived events are
+ * read, beginning one window before W. The archive's count gives the number of lower ordinals. This keeps a lost event
+ * from being mistaken for a folded one.
  */
 final class ArchivedStripes {
     /** Time by which ids may be ahead of the clock after a burst. */
@@ -29,12 +34,15 @@ final class ArchivedStripes {
 
     private ArchivedStripes() {}
 
-    /** Largest distance between an event's id and its entry id. */
+    /** How far an event's id may lie before the id of its entry in Redis. */
     static long behindMs(LiveStream stream, boolean windowed) {
         return windowed ? stream.settings().acceptanceWindowMs() + SLACK_MS : 0;
     }
 
-    /** Time before W whose events must stay in the archive, because a start reads their ordinals; 0 if no start does. */
+    /**
+     * Length of the history before W that must not be pruned, because a stripe reads its ordinals when it opens. 0 if
+     * the stream's events arrive in order.
+     */
     static long neededMs(LiveStream stream) {
         return stream.settings().arrivesInOrder() ? 0 : behindMs(stream, true);
     }
@@ -67,14 +75,14 @@ final class ArchivedStripes {
     }
 
     /**
-     * Start of the part whose ordinals are read. For an archived event that arrived before this position, all earlier arrivals are
-     * archived, too.
+     * The position from which the archive's ordinals are read. If an archived event arrived before this position, all
+     * earlier arrivals are archived too.
      */
     private static Position scanStart(LiveStream stream, ArchiveAppender archive) {
         return new Position(Math.max(0, archive.end().watermark().ms() - behindMs(stream, true)), 0);
     }
 
-    /** The archive's account of a stripe, for the keeper that opens the stripe. */
+    /** Describes the archived part of a stripe, for the keeper that opens the stripe. */
     static Archived archived(LiveStream stream, ArchiveAppender archive, int stripe) {
         ArchiveCount end = archive.end();
         Position watermark = end.watermark();
@@ -109,13 +117,16 @@ final class ArchivedStripes {
                 archive.provenThrough());
     }
 
-    /** Null if the archive has no event. */
+    /** The newest archived event; null if the archive has none. */
     static @Nullable Event newest(ArchiveReader archive) {
         Chunk last = archive.readReverse(Position.MAX, Position.ZERO, 1, 1).events();
         return last.count() == 0 ? null : last.event(last.count() - 1);
     }
 
-    /** A position below the events that were unfolded when W last stood below {@code start}. It lies a window before that W. */
+    /**
+     * Returns a position below all events that were still unfolded when W was last below {@code start}. The position
+     * lies one window before that W.
+     */
     private static Position before(ArchiveAppender archive, Position start, long windowMs) {
         Chunk older = archive.readReverse(start, Position.ZERO, 1, 1).events();
         return older.count() == 0
@@ -123,7 +134,10 @@ final class ArchivedStripes {
                 : new Position(Math.max(0, older.first().ms() - windowMs - 1), 0);
     }
 
-    /** An archived loss that readers don't know of yet, because the process was killed before it had archived a later event. */
+    /**
+     * Finds an archived loss that no reader has passed yet, because the process was killed before it archived a later
+     * event. Null if there is none.
+     */
     private static @Nullable Gap untold(ArchiveAppender archive, int stripe) {
         boolean lostAny = archive.count().of(stripe).lost() > 0;
         return lostAny

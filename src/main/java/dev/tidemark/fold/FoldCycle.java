@@ -29,21 +29,21 @@ import org.slf4j.LoggerFactory;
  * Moves the sealed events of one stream from the live log to the archive, and then trims the live log. One cycle has these steps:
  *
  * <pre>
- *   0 prove   that the archive on disk is the one that was written
- *   1 take    the next sealed slice above what it holds, from memory, else from Redis
+ *   0 prove   that the files on disk are still those that were written
+ *   1 take    the next sealed slice above W, from memory, else from Redis
  *   2 check   ids rise, ordinals are gap-free or accounted for
  *   3 append  to the archive
- *   4 force   every file touched, and the directory for a new one
+ *   4 force   (fsync) every file touched, and the directory for a new one
  *   5 publish W
- *   6 copy    W to Redis, best effort, and with {@code tier.required} never above S
- *   7 trim    what retention wants gone, never above W, and with {@code tier.required} never above S
+ *   6 copy    W to Redis, best effort, and never above the safe mark
+ *   7 trim    the entries that exceed retention, never above W, and never above the safe mark
  * </pre>
  *
- * An event is trimmed only after it is in the archive and forced to disk. So readers always find each event in at least one of the two
+ * An event is trimmed only after it is archived and fsynced. So readers always find each event in at least one of the two
  * places.
  *
  * <p>Any error in steps 0 to 5 ends the cycle before anything is trimmed, and the cycle is tried again later. A kill at any step loses
- * nothing: at the next start the archive proves its own W, and the rest is folded again.
+ * nothing: at the next start W is read from the archive itself, and the rest is folded again.
  *
  * <p>If ordinals are missing in step 2, Redis is searched a second time. Events that neither memory nor Redis has are recorded as lost, and
  * the fold goes on. Runs on one of the {@link FoldWorkers}, which the archive's calls block.
@@ -80,17 +80,18 @@ class FoldCycle {
         this.trims = new TrimWindow(reader);
     }
 
-    /** Lets cycles under way end after their present slice. */
+    /** Makes running cycles end after their current slice. */
     void stop() {
         stopping = true;
     }
 
     /**
-     * Folds the events that are sealed now, slice by slice, then trims; returns W. A failed trim is only noted, because the fold stands.
+     * Folds the events that are sealed now, slice by slice, and then trims. Returns W. A failed trim is recorded in the
+     * status but doesn't fail the cycle, because the events are archived.
      */
     Future<Position> run(StreamFold fold) {
         if (!fold.stream.snapshot().isOpen()) {
-            // Only the stream's memory tells what there is to fold.
+            // The stream isn't open, and only its memory knows which events are sealed.
             return Future.succeededFuture(fold.archive.watermark());
         }
         return Future.succeededFuture()
@@ -107,19 +108,19 @@ class FoldCycle {
                 }));
     }
 
-    /** Step 0. Returns the position up to which the archive on disk is the one that was written. */
+    /** Step 0: verifies the archive's files before a fold. Returns the position up to which they are intact. */
     Position proveBeforeFold(StreamFold fold) {
         return fold.archive.proveBeforeFold();
     }
 
-    /** The same before a trim. */
+    /** Verifies the archive's files before a trim. Returns the position up to which they are intact. */
     Position prove(StreamFold fold) {
         return fold.archive.prove();
     }
 
     /**
-     * Learns what the archive accounts for and where the live log begins, at the first use or after a loss of files. Only trims
-     * need the live log, so memory is folded also if Redis doesn't answer.
+     * Loads the archived ordinals and the start of the live log, at the first fold or after files were lost. A failure
+     * of Redis is ignored here: only trims need the live log, and events in memory can be folded without it.
      */
     private Future<Void> know(StreamFold fold) {
         if (fold.knowsArchive()) {
@@ -142,7 +143,7 @@ class FoldCycle {
         }
         return foldSlice(fold).compose(progressed -> {
             if (fold.fillsArchive()) {
-                // The oldest files go before more is folded.
+                // The archive is over its size limit. End the turn, so that old files are pruned before more is folded.
                 fold.endTurn();
             }
             return progressed ? foldAll(fold, target) : Future.succeededFuture();
@@ -159,14 +160,18 @@ class FoldCycle {
             if (check.hasLost()) {
                 return secondLook(fold, slices);
             }
-            // A stripe whose events have left memory may have lost its next ones.
+            // A stripe whose events have left memory may have lost its next events. The events of other stripes would
+            // then move W past that hole.
             boolean mayPassHole =
                     fold.stream.stripes() > 1 && !fold.stream.snapshot().covers(fold.archive.readableThrough());
             return mayPassHole ? lookAhead(fold, slices) : write(fold, slices, check);
         });
     }
 
-    /** Ends the search for the events of lost files: memory and live log have no more. The rest is archived as lost, before anything newer. */
+    /**
+     * Ends the search for the events of lost archive files, once memory and live log have no more of them. The events
+     * that weren't found are archived as lost, before any newer event.
+     */
     Future<Boolean> endSearch(StreamFold fold) {
         Gap nothing = new Gap(fold.archive.readableThrough(), fold.refoldThrough(), Gap.Reason.LOST);
         List<Integer> stripes =
@@ -189,13 +194,19 @@ class FoldCycle {
         });
     }
 
-    /** Reports new losses to their owners before they are archived, so that readers and archive get the same ends. */
+    /**
+     * Reports new losses to their stripes' owners before they are archived, so that readers and the archive get the
+     * same ends for each gap.
+     */
     private Future<?> report(StreamFold fold, List<Loss> found) {
         return Future.all(
                 found.stream().map(loss -> keepers.lost(fold.stream, loss)).toList());
     }
 
-    /** Archives the losses of an adopted stream that no event follows, once all its events are archived. False if there are none. */
+    /**
+     * Archives the losses at the end of an adopted stream, which no later event would bring into the archive. Waits
+     * until all events are archived. Returns false if nothing was written.
+     */
     private boolean foldLossesAtEnd(StreamFold fold) {
         StreamSnapshot memory = fold.stream.snapshot();
         Position end = fold.archive.readableThrough();
@@ -239,8 +250,8 @@ class FoldCycle {
     }
 
     /**
-     * Cuts the slice at the end of a roll file, because a slice never spans two files. While what lost files held is searched for, nothing
-     * newer is taken.
+     * Cuts the slice at {@code through}, and at the archive's next boundary: a slice never spans two roll files. During
+     * the search for the events of lost files, the slice also ends at the old W.
      */
     private static List<Slice> cut(StreamFold fold, List<Slice> slices, Position through) {
         if (slices.isEmpty()) {
@@ -253,7 +264,10 @@ class FoldCycle {
 
     // ---- step 2, when ordinals are missing ----
 
-    /** Searches Redis again: for the missing events, and for a later append that says that their ordinals were refused. */
+    /**
+     * Reads the slice from Redis again, because ordinals are missing. Redis may have the events, or a later append that
+     * marks their ordinals as void.
+     */
     private Future<Boolean> secondLook(StreamFold fold, List<Slice> slices) {
         Position last = slices.get(slices.size() - 1).last();
         return fromRedis(fold, last).compose(again -> {
@@ -263,7 +277,10 @@ class FoldCycle {
         });
     }
 
-    /** Reads the entries after a slice, reports the holes that they show, and writes the slice. Later events carry refused ordinals. */
+    /**
+     * Reads the entries after a slice, reports the holes that they reveal, and writes the slice. The later entries
+     * matter because the ordinals of a refused append are marked as void by the next append.
+     */
     private Future<Boolean> lookAhead(StreamFold fold, List<Slice> slices) {
         Position last = slices.get(slices.size() - 1).last();
         List<StripeSnapshot> memory = fold.stream.snapshot().stripes();
@@ -357,8 +374,9 @@ class FoldCycle {
     }
 
     /**
-     * Copies W to Redis. Only one copy is under way at a time, so that none overtakes a later one. The next copy has the W of its own time.
-     * With a required tier the copy stays at S, because a successor with an empty disk has to fold everything above S again.
+     * Copies W to Redis. Only one copy runs at a time, so that an older value never overwrites a newer one. If W
+     * changes meanwhile, another copy follows. With a required tier the value is capped at the safe mark, because a
+     * successor with an empty disk must fold everything above that mark again.
      */
     void copySeam(StreamFold fold) {
         Position kept = Position.min(fold.archive.watermark(), safe.of(fold.stream.id()));
@@ -375,13 +393,13 @@ class FoldCycle {
 
     // ---- step 7 ----
 
-    /** Trims the folded events that retention wants gone. */
+    /** Trims the folded events that exceed the bounds of retention. */
     Future<Void> trim(StreamFold fold) {
         TrimBounds.Bounds kept = bounds.of(fold.stream.settings(), clock.wallMs());
         TrimBounds.Bounds wanted = new TrimBounds.Bounds(
                 kept.keepEvents(), kept.keepBytes(), Position.max(kept.keepFrom(), fold.stream.sweepsBelow()));
         if (fold.state() == StreamFold.State.OUT_OF_TURN) {
-            // Trims and their reads are limited by the turns.
+            // Trim only within a turn, because the turns limit how many trims and their reads run at once.
             if (mayTrim(fold, wanted)) {
                 fold.askForAnotherTurn();
             }
@@ -408,7 +426,10 @@ class FoldCycle {
         });
     }
 
-    /** False if the live log is within its bounds, or only too old and nobody waits: retention collects the trims by age. */
+    /**
+     * True if a trim may be due. False if the live log is within its bounds. Also false if it only exceeds the age
+     * limit and the fold isn't urgent, because retention batches the trims by age.
+     */
     private static boolean mayTrim(StreamFold fold, TrimBounds.Bounds wanted) {
         return !fold.knowsLiveLog()
                 || wanted.keepBytes() < Long.MAX_VALUE
@@ -416,7 +437,7 @@ class FoldCycle {
                 || (fold.isUrgent() && fold.firstLive().isBefore(wanted.keepFrom()));
     }
 
-    /** Throws unless the archive that holds the events is still there. Only then events may be trimmed. */
+    /** Throws if the archive's files no longer hold all folded events. Nothing may be trimmed in that case. */
     void throwUnlessProven(StreamFold fold) {
         Position before = fold.archivedThrough();
         if (!prove(fold).equals(before)) {
@@ -426,18 +447,18 @@ class FoldCycle {
         }
     }
 
-    /** The position below which entries are trimmed: the bound of retention, but never above W or S. */
+    /** The position below which entries are trimmed: the bound of retention, capped at W and at the safe mark. */
     Position trimBelow(StreamFold fold, TrimBounds.Bounds wanted) {
         Position kept = Position.min(fold.archive.readableThrough(), safe.of(fold.stream.id()));
         return Position.min(retentionBound(fold, wanted), kept.next());
     }
 
-    /** The position below which retention wants entries gone, without regard to W and S. */
+    /** The position below which retention wants entries removed, before W and the safe mark cap it. */
     Position retentionBound(StreamFold fold, TrimBounds.Bounds wanted) {
         return trims.retentionBound(fold, wanted);
     }
 
-    /** Number of events that retention wants gone but that aren't folded. */
+    /** Number of events that exceed the live log's limit, but can't be trimmed because they aren't folded. */
     long overRetained(StreamFold fold) {
         TrimBounds.Bounds wanted = bounds.of(fold.stream.settings(), clock.wallMs());
         long last = fold.stream.snapshot().lastOrdinal();

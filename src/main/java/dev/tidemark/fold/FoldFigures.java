@@ -7,9 +7,12 @@ import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.LongAdder;
 
-/** Counts what the fold has done since the start, of deleted streams too. Its workers write, any thread reads. */
+/**
+ * The fold's metrics since the start, including those of deleted streams. The lanes write them, and any thread may read
+ * them.
+ */
 public final class FoldFigures {
-    /** Times of the cycles that archived events. */
+    /** Durations of the cycles that archived events. */
     public final DurationHistogram times = new DurationHistogram();
 
     /** Streams whose last cycle failed. */

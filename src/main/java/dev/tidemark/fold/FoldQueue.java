@@ -10,11 +10,12 @@ import java.util.PriorityQueue;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Decides which stream is folded next: first the streams that somebody waits for, then the one with the oldest unfolded events. A stream
- * that needs several turns goes back into the queue after each one, as if its events were new. Owned by a lane of the fold.
+ * Decides which stream a lane folds next. Urgent streams, for which a caller other than retention waits, come first.
+ * Among equals, the stream with the oldest unfolded event wins. A stream that needs several turns is queued again after
+ * each turn, as if its events were new. Owned by one lane.
  */
 final class FoldQueue {
-    /** Interval at which streams that wait only for a trim are looked at again. */
+    /** Interval at which streams that are queued only for a trim are checked for new events. */
     private static final long REVIEW_NS = 2_000_000_000L;
 
     private final Clock clock;
@@ -28,7 +29,10 @@ final class FoldQueue {
     private long added;
     private long reviewedNs;
 
-    /** A place in the queue. Skipped if the stream isn't queued any more, because another entry has already given the stream its turn. */
+    /**
+     * An entry of the queue. A stream may have several. The first one gives the stream its turn, and the others are
+     * skipped unless the stream is queued again.
+     */
     private record Entry(StreamFold fold, boolean urgent, Position watermark, long sinceMs, long number) {
         boolean isQueued() {
             return fold.state() == StreamFold.State.QUEUED;
@@ -42,11 +46,12 @@ final class FoldQueue {
         reviewedNs = clock.monotonicNs();
     }
 
-    /** Adds a stream that should be folded. A stream that is queued already is added again if somebody waits for it now. */
+    /** Queues a stream for a fold. A queued stream that has become urgent is added a second time. */
     void add(StreamFold fold) {
         Position watermark = fold.archive.readableThrough();
         long oldestMs = oldestMs(fold, watermark);
-        // Writers may wait for the room that an urgent trim makes.
+        // An urgent stream without unfolded events doesn't go last, because writers may wait for the room that its trim
+        // frees.
         add(fold, watermark, fold.isUrgent() && oldestMs == Long.MAX_VALUE ? clock.wallMs() : oldestMs);
     }
 
@@ -80,7 +85,10 @@ final class FoldQueue {
         return null;
     }
 
-    /** Streams with nothing to fold come last. Those that have got events since must not wait for all other trims. */
+    /**
+     * Moves streams forward that have received events since they were queued. A stream with nothing to fold is queued
+     * last, and its new events must not wait for the trims of all other streams.
+     */
     private void review() {
         reviewedNs = clock.monotonicNs();
         List<Entry> withEvents = new ArrayList<>();
@@ -93,12 +101,12 @@ final class FoldQueue {
         entries.addAll(withEvents);
     }
 
-    /** Notes that a stream's turn is over. */
+    /** Records that a stream's turn is over, so that another stream may begin. */
     void ended() {
         running--;
     }
 
-    /** Removes and returns all queued streams, even if that is more than may run. No stream has a turn after that. */
+    /** Removes and returns all queued streams, regardless of {@code runningMax}. Used when the lane stops. */
     List<StreamFold> takeAll() {
         List<StreamFold> all = new ArrayList<>();
         for (Entry entry = entries.poll(); entry != null; entry = entries.poll()) {

@@ -35,8 +35,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * One lane of the fold. Owns the archives, watermarks and trims of the streams that {@link FoldWorkers} gives to it. Deployed as a worker
- * with one thread. A stream folds only some slices in one turn, so that memory stays bounded and no stream starves another.
+ * One lane of the fold: a worker verticle that runs one task at a time. Owns the archives, watermarks and trims of the
+ * streams that {@link FoldWorkers} assigns to it. A stream folds only a few slices in one turn, so that memory stays
+ * bounded and no stream starves another.
  */
 final class FoldVerticle extends VerticleBase implements StreamFold.Lane {
     private static final Logger LOG = LoggerFactory.getLogger(FoldVerticle.class);
@@ -49,7 +50,10 @@ final class FoldVerticle extends VerticleBase implements StreamFold.Lane {
     /** Slices that one stream folds before other streams have their turn. */
     private static final int TURN_SLICES = 8;
 
-    /** After a longer cycle, the lane's other tasks run first. Otherwise an opening or a trim could wait for the folds of all streams. */
+    /**
+     * After a cycle longer than this, the lane runs its other tasks before the next cycle. Otherwise the opening of a
+     * stripe or a trim could wait for the folds of all streams.
+     */
     private static final long LONG_CYCLE_NS = 1_000_000;
 
     private final FoldPorts ports;
@@ -61,7 +65,7 @@ final class FoldVerticle extends VerticleBase implements StreamFold.Lane {
     /** Used only on the fold's thread. */
     private final FoldQueue queue;
 
-    /** Streams whose cycles wait for a trim, and have left their turn to others. */
+    /** Streams whose cycles only wait for Redis to trim. They have given up their turn, so other streams can fold. */
     private final Set<StreamFold> trimming = new HashSet<>();
 
     private final int trimsMax;
@@ -84,7 +88,10 @@ final class FoldVerticle extends VerticleBase implements StreamFold.Lane {
         stopped = true;
     }
 
-    /** Starts no further cycle, and waits for those under way and for open answers of Redis. Later answers would find this thread gone. */
+    /**
+     * Starts no further cycle, and waits for running cycles and outstanding responses of Redis. A later response would
+     * find the worker pool closed.
+     */
     @Override
     public Future<?> stop() {
         stopped = true;
@@ -96,7 +103,7 @@ final class FoldVerticle extends VerticleBase implements StreamFold.Lane {
             fold.whenQuiet(ended::complete);
             ends.add(ended.future());
         }
-        // The end of a pause may still be queued, and must not find the pool closed.
+        // The task that ends a pause of startNext may still be queued. Wait for it, before the pool closes.
         return Future.join(ends).compose(quiet -> onFold(Promise::complete));
     }
 
@@ -136,7 +143,10 @@ final class FoldVerticle extends VerticleBase implements StreamFold.Lane {
                 promise.complete(ArchivedStripes.newest(ports.archives().apply(stream.id()))));
     }
 
-    /** Doesn't wait for a cycle, because that may be waiting for the stream to wake. */
+    /**
+     * Reads the {@link StreamEnd} of a stream. Runs between two slices and doesn't wait for the cycle's end, because
+     * the cycle may itself be waiting for the stream to wake.
+     */
     Future<StreamEnd> endOf(LiveStream stream, UnaryOperator<ArchiveReader> withTier) {
         return betweenSlices(stream, () -> {
             ArchiveAppender archive = ports.archives().apply(stream.id());
@@ -162,7 +172,10 @@ final class FoldVerticle extends VerticleBase implements StreamFold.Lane {
         });
     }
 
-    /** Runs blocking work of the archive's owner between cycles. If a cycle of the stream is under way, the work waits for its end. */
+    /**
+     * Runs blocking work on the lane while no cycle uses the stream's archive. If a cycle does, the work waits for that
+     * cycle's end.
+     */
     <T> Future<T> exclusively(StreamId stream, Callable<T> work) {
         return onFold(promise -> {
             StreamFold fold = folds.get(stream);
@@ -198,7 +211,7 @@ final class FoldVerticle extends VerticleBase implements StreamFold.Lane {
         }
     }
 
-    /** Completes when nothing of a stream is under way any more, including calls to Redis. */
+    /** Completes when the stream has no running cycle and no outstanding copy of W to Redis. */
     Future<Void> quiet(StreamId stream) {
         return onFold(promise -> {
             StreamFold fold = folds.get(stream);
@@ -219,7 +232,7 @@ final class FoldVerticle extends VerticleBase implements StreamFold.Lane {
         }));
     }
 
-    /** Forgets a stream whose archive is gone. On the fold. */
+    /** Drops the state of a stream whose archive is removed or released. Call this on the lane. */
     void forget(StreamId stream) {
         StreamFold fold = folds.remove(stream);
         if (fold != null) {
@@ -228,9 +241,9 @@ final class FoldVerticle extends VerticleBase implements StreamFold.Lane {
     }
 
     /**
-     * Forgets an idle stream, unless a fold is about to wake it. Any thread.
+     * Drops the state of an idle stream, unless a fold is about to wake the stream. Any thread.
      *
-     * @param first runs on the fold in any case
+     * @param first runs on the lane beforehand, even if the state is kept
      */
     void forgetIdle(LiveStream stream, Runnable first) {
         post(() -> {
@@ -261,8 +274,8 @@ final class FoldVerticle extends VerticleBase implements StreamFold.Lane {
     }
 
     /**
-     * Starts cycles for the next streams in the queue. A cycle that needs nothing from Redis ends within its own start. The loop here then
-     * goes on, instead of one call nesting in the other.
+     * Starts cycles for the next streams in the queue. A cycle that needs nothing from Redis ends synchronously, and
+     * calls this method again. That nested call returns at once and the loop continues, so the stack doesn't grow.
      */
     private void startNext() {
         if (starting || isPausing) {
@@ -358,7 +371,7 @@ final class FoldVerticle extends VerticleBase implements StreamFold.Lane {
         startNext();
     }
 
-    /** Prunes an archive that this cycle has filled. So it stays within its limit while a long backlog is folded. */
+    /** Prunes the archive if it is over its size limit, so that the limit also holds while a long backlog is folded. */
     private void keepWithinBytes(StreamFold fold) {
         try {
             if (fold.fillsArchive()) {
@@ -419,7 +432,7 @@ final class FoldVerticle extends VerticleBase implements StreamFold.Lane {
         return promise.future();
     }
 
-    /** Runs a task on the fold. False if the fold has stopped, and its workers take nothing any more. */
+    /** Runs a task on the lane. Returns false if the worker pool is closed. */
     @CanIgnoreReturnValue
     private boolean post(Runnable task) {
         try {

@@ -22,8 +22,8 @@ import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The fold/trim of this process, on a few workers, because a small fold mostly waits for the disk. The same worker always handles all
- * generations of a stream, so the stream's cycles keep their order. Any thread.
+ * The entry point of the fold: passes each call to the stream's lane. There are several lanes, because a small fold
+ * mostly waits for the disk. All generations of a stream share one lane, so their cycles keep their order. Any thread.
  */
 public final class FoldWorkers implements Folds, ArchivedState {
     public final FoldFigures figures;
@@ -49,7 +49,7 @@ public final class FoldWorkers implements Folds, ArchivedState {
     /**
      * Starts the workers.
      *
-     * @param deployed takes the id of each worker that has started
+     * @param deployed receives the deployment id of each worker that has started
      */
     public Future<Void> deploy(Vertx vertx, Consumer<String> deployed) {
         List<Future<String>> deployments = new ArrayList<>();
@@ -63,7 +63,7 @@ public final class FoldWorkers implements Folds, ArchivedState {
         return Future.all(deployments).mapEmpty();
     }
 
-    /** Folds nothing more, because another server does that from now on. */
+    /** Stops starting cycles, because another server has taken over the streams. */
     public void end() {
         lanes.forEach(FoldVerticle::end);
     }
@@ -73,7 +73,11 @@ public final class FoldWorkers implements Folds, ArchivedState {
         of(stream.id()).copySeam(stream);
     }
 
-    /** @param withTier adds the tier's part to the stream's archive */
+    /**
+     * Reads the {@link StreamEnd} of a stream from its archive.
+     *
+     * @param withTier wraps the stream's archive in a reader that includes the events in the tier
+     */
     public Future<StreamEnd> endOf(LiveStream stream, UnaryOperator<ArchiveReader> withTier) {
         return of(stream.id()).endOf(stream, withTier);
     }

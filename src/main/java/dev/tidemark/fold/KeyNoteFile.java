@@ -28,7 +28,7 @@ final class KeyNoteFile {
 
     private KeyNoteFile() {}
 
-    /** Null if there is no note, or if a power loss has torn it. */
+    /** Reads the file in a stream's folder. Null if the file is missing, or torn by a power loss. */
     static @Nullable KeyNote read(Path folder) throws IOException {
         Path file = folder.resolve(SharedQueue.NOTE_FILE);
         Points.pass();

@@ -15,9 +15,11 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Reads the next slice in id order from the live logs of all stripes, if memory doesn't hold the slice any more. For example, memory was
- * short, the events are from before the start, or the archive lost them. An entry id lies above its event's id by the acceptance window at
- * most, plus the time that ids may be ahead of the clock. So the live logs are read that far beyond the slice.
+ * Reads the next slice from the live logs of all stripes, and merges it in id order. The fold needs this when memory
+ * lacks the events: they were evicted, they are from before the start, or the archive has lost them.
+ *
+ * <p>An entry's id may lie above its event's id, by at most the acceptance window plus the time that ids may be ahead
+ * of the clock. So the live logs are read that far beyond the slice.
  */
 final class LiveMerge {
     private static final Logger LOG = LoggerFactory.getLogger(LiveMerge.class);
@@ -35,9 +37,10 @@ final class LiveMerge {
     private record Found(int stripe, Event event) {}
 
     /**
-     * @param accounted archived ordinals by stripe; an entry that repeats one isn't the keeper's own work, and is skipped
-     * @param after exclusive
-     * @param through inclusive
+     * @param accounted archived ordinals by stripe; an entry that repeats one wasn't written by the keeper, and is
+     *     skipped
+     * @param after start of the range, exclusive
+     * @param through end of the range, inclusive
      */
     LiveMerge(LiveLogReader reader, LiveStream stream, List<OrdinalSet> accounted, Position after, Position through) {
         this.reader = reader;

@@ -13,10 +13,13 @@ import java.util.List;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Folds the events of damaged places in an archive again, if the live log still has all of them. On the fold's worker. */
+/**
+ * Repairs damaged parts of an archive with events from the live log, if the live log still has all of them. Runs on the
+ * stream's lane.
+ */
 final class Mending {
     private static final Logger LOG = LoggerFactory.getLogger(Mending.class);
-    /** Greatest size of the events that are held for this. */
+    /** Limit for the size of the events that one repair holds in memory. */
     private static final long BYTES_MAX = 4L * Limits.SLICE_BYTES_MAX;
 
     private final LiveLogReader reader;
@@ -28,7 +31,10 @@ final class Mending {
         this.fold = fold;
     }
 
-    /** Never fails: readers are told of the damage as before, and the fold goes on. */
+    /**
+     * Repairs the holes that reads have found. Never fails: if the repair doesn't succeed, readers still get a gap, and
+     * the fold continues.
+     */
     static Future<Void> run(LiveLogReader reader, StreamFold fold) {
         return Future.<Void>succeededFuture()
                 .compose(begun -> new Mending(reader, fold).mend(fold.archive.takeHoles()))

@@ -17,10 +17,15 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Folds events that dead processes left in the live log, even if nobody opens their streams. For each stream, a few questions to Redis tell
- * where the live log ends and what the copy of the seam says. A stream with events above the seam, or with more than retention wants, is
- * opened and folded. A stream with only folded entries waits until the oldest of them reaches the age limit. All others stay closed. An
- * outdated copy costs one needless look, or leaves the events to the stream's first use: only the archive decides. One context.
+ * Folds the events that earlier processes left in the live log, even if no client opens their streams. Runs after a
+ * start, on one Vert.x context.
+ *
+ * <p>For each stream, Redis is asked for the state of the live log and for its copy of W. A stream with events above
+ * that copy, or with more than retention allows, is opened and folded. A stream with only folded entries is trimmed
+ * when the oldest one reaches the age limit. All other streams stay closed.
+ *
+ * <p>The copy of W is only a hint, and the fold itself goes by the archive. A wrong copy causes a needless fold, or
+ * delays the fold until the stream's first use.
  */
 public final class Orphans {
     /** Number of streams that Redis is asked about at a time. Small, because clients that come right after a start go first. */
@@ -63,7 +68,7 @@ public final class Orphans {
         this.clock = clock;
     }
 
-    /** Begins to look at the streams that were on disk at the start. */
+    /** Starts checking the streams that were on disk at the start. */
     public void lookAt(Collection<? extends LiveStream> streams) {
         unseen.addAll(streams);
         next();
@@ -137,7 +142,8 @@ public final class Orphans {
             unfolded.add(stream);
         } else if (settings.liveMaxAgeMs() != Units.NONE) {
             if (!clock.trouble().isEmpty()) {
-                // The age of the entries isn't known while the clock is in doubt, so the stream is looked at again.
+                // The age of the entries is unknown while the clock isn't trusted. Failing makes the check repeat
+                // later.
                 throw new IllegalStateException(clock.trouble());
             }
             long goneMs = live.first().ms() + settings.liveMaxAgeMs();
@@ -145,7 +151,7 @@ public final class Orphans {
         }
     }
 
-    /** True if all streams have been looked at and folded. */
+    /** True if all streams have been checked, and folded where necessary. */
     boolean isDone() {
         return unseen.isEmpty() && unfolded.isEmpty() && looking == 0 && folding == 0;
     }

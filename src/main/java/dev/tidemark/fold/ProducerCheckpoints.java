@@ -13,9 +13,12 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Remembers the stored requests of producers in one stream's archive, and writes checkpoints of them. So a start reads the last checkpoint
- * and a bounded number of later events. Only archived events count here. The requests are read from the archive when they are first needed,
- * which is never for a stream without producers. On the fold/trim verticle.
+ * Tracks the producers' requests that one stream's archive holds, and writes checkpoints of them into the archive. A
+ * keeper needs these requests to recognize retries after a restart. With checkpoints, a start reads only the last one
+ * and a bounded number of later events.
+ *
+ * <p>The requests are loaded from the archive when they are first needed, so never for a stream without producers. Runs
+ * on the stream's lane.
  */
 final class ProducerCheckpoints {
     /** Fewest events between two checkpoints. */
@@ -35,9 +38,9 @@ final class ProducerCheckpoints {
     private boolean ahead;
     /** Number of events since the last checkpoint. */
     private long events;
-    /** Number of slices that these events came in. */
+    /** Number of slices since the last checkpoint. */
     private long slicesSince;
-    /** True if one of these events had a producer. */
+    /** True if an event since the last checkpoint had a producer. */
     private boolean changed;
     /** End of the roll file that the last slice went to. */
     private Position fileEnd = Position.ZERO;
@@ -74,7 +77,7 @@ final class ProducerCheckpoints {
         return histories.computeIfAbsent(stripe, s -> ProducerHistory.ofStripe(stripes));
     }
 
-    /** Notes appended slices, which are forced next. Appends a checkpoint after them if one is due. */
+    /** Records the requests in slices that are appended but not yet fsynced. Appends a checkpoint if one is due. */
     void appended(List<Slice> slices, long nowMs) {
         ahead = false;
         if (slices.isEmpty()) {
@@ -86,7 +89,7 @@ final class ProducerCheckpoints {
             return;
         }
         know();
-        // The archive may still lose the slice before the publishing.
+        // The histories are ahead of the archive until the slice is published, and the write may still fail.
         known = false;
         ahead = true;
         found.forEach(one -> of(one.stripe).remember(one.request));
@@ -108,7 +111,7 @@ final class ProducerCheckpoints {
         return fileEnd.isAfter(before);
     }
 
-    /** Notes that the appended slices are forced and published. */
+    /** Records that the appended slices are fsynced and published. */
     void published() {
         known |= ahead;
         ahead = false;

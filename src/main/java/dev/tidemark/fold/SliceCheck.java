@@ -26,7 +26,10 @@ final class SliceCheck {
     private final List<Slice> slices;
     private final Position last;
     private final List<OrdinalSet> accounted = new ArrayList<>();
-    /** Known ordinals of refused appends, and those that the slice itself carries. */
+    /**
+     * The void ordinals that are known outside the slice, by stripe. Those that the slice's own events mark as void are
+     * in {@code carried}.
+     */
     private final List<OrdinalSet> refused = new ArrayList<>();
 
     private final List<OrdinalSet> carried = new ArrayList<>();
@@ -54,8 +57,8 @@ final class SliceCheck {
         for (int s = 0; s < arrived.length; s++) {
             account(s);
         }
-        // Of records at one place, a kill may leave only the first ones: then none may stand before an unwritten lower
-        // one.
+        // Records at the same position are sorted by ordinal. A kill may keep only the first of them, and the archive
+        // must not have a higher ordinal without the lower ones.
         missing.sort(Comparator.comparing(SliceCheck::recordedAfter)
                 .thenComparing(one -> one.ordinals().first()));
     }
@@ -70,17 +73,20 @@ final class SliceCheck {
         return accounted;
     }
 
-    /** The ordinals that no event has, in the order in which they are written. */
+    /** The void and lost ordinals, in the order in which their records are written. */
     List<Loss> missing() {
         return missing;
     }
 
-    /** True if nothing explains some of these ordinals. */
+    /** True if any missing ordinal is lost, rather than void. */
     boolean hasLost() {
         return missing.stream().anyMatch(loss -> loss.kind() != Loss.Kind.VOID);
     }
 
-    /** The holes that lost files have left. Any other lies below memory, where each reader meets its missing ordinals or its record. */
+    /**
+     * The holes that lost archive files have left, which must be reported to the stripe's owner. Other holes need no
+     * report: they lie before the events in memory, where readers notice the missing ordinals or the archive's record.
+     */
     List<Loss> lostWithFiles() {
         return missing.stream()
                 .filter(loss -> fold.isRefolding() && loss.kind() == Loss.Kind.HOLE)
@@ -88,11 +94,11 @@ final class SliceCheck {
     }
 
     /**
-     * The holes between a stripe's last event in the slice and its next one. Events of other stripes move W into such a hole, before the
-     * archive has its record.
+     * Finds the holes between a stripe's last event in the slice and its next event. Events of other stripes can move W
+     * into such a hole before the archive has a record of the loss.
      *
-     * @param memory from before {@code ahead} was read
-     * @param ahead the stripe's entries above the slice
+     * @param memory the stripe's snapshot, taken before {@code ahead} was read
+     * @param ahead the stripe's entries after the slice
      */
     List<Loss> holesAhead(int stripe, StripeSnapshot memory, List<Event> ahead) {
         boolean isInMemory = ahead.isEmpty() || ahead.get(0).id().isAfter(memory.floor());
@@ -116,7 +122,7 @@ final class SliceCheck {
                 .toList();
     }
 
-    /** Goes through the events once; returns the id of the last one. */
+    /** Checks the order of the slice's ids, and collects its ordinals. Returns the id of the last event. */
     private Position take() {
         Position end = slices.get(slices.size() - 1).last();
         Position before = fold.archive.readableThrough();
@@ -162,8 +168,8 @@ final class SliceCheck {
                 arrived[stripe] = Math.max(arrived[stripe], loss.ordinals().last());
             }
         }
-        // Ordinals of refused appends are archived with the events that carry them, because a later start couldn't
-        // find them.
+        // Void ordinals are archived together with the events that mark them, because a later start couldn't find them
+        // otherwise.
         for (OrdinalRange range : carried.get(stripe).ranges()) {
             account(stripe, accounted.get(stripe).missing(range), Loss.Kind.VOID);
         }
@@ -175,8 +181,9 @@ final class SliceCheck {
     }
 
     /**
-     * The records for an adopted stream's losses up to an ordinal, and for the void ordinals before them, as far as {@code accounted} lacks
-     * them. Adds them there.
+     * Returns the records to archive for entries of an adopted stream that vanished unread, and for the void ordinals
+     * before them. Covers the losses up to {@code lastOrdinal}. Skips ordinals that are in {@code accounted}, and adds
+     * the others to that set.
      */
     static List<Loss> unread(StreamFold fold, List<Loss> known, long lastOrdinal, OrdinalSet accounted) {
         List<Loss> records = new ArrayList<>();
@@ -209,18 +216,25 @@ final class SliceCheck {
         }
     }
 
-    /** The record comes just before the end of the place where the events may have been. A reader that passes the end gets the gap. */
+    /**
+     * The position after which the record of a loss is written: just before the end of the loss. So a reader that
+     * passes the end gets the gap.
+     */
     static Position recordedAfter(Loss loss) {
         return Position.max(loss.from(), loss.through().previous());
     }
 
-    /** Finds the ends of missing ordinals. Those of a known loss stay within the ends that readers already get. */
+    /**
+     * Finds the two positions between which missing ordinals lie. For a known loss, they stay within the ends that are
+     * already reported to readers.
+     */
     private Loss missing(int stripe, OrdinalRange ordinals, Loss.Kind kind) {
         StripeSnapshot memory = fold.stream.snapshot(stripe);
         boolean isLost = kind == Loss.Kind.HOLE;
         Loss known = isLost && !fold.isRefolding() ? memory.losses().withAnyOf(ordinals) : null;
         Position from = known == null ? fold.startWatermark() : known.from();
-        // Readers of the live log have got the floor as the end.
+        // If the hole reaches up to the start of memory (the floor), readers of the live log were given that as its
+        // end.
         Position end = isLost && !memory.hasWindow() && memory.floorOrdinal() == ordinals.last()
                 ? memory.floor()
                 : Position.MAX;
@@ -242,7 +256,7 @@ final class SliceCheck {
                 }
             }
         }
-        // The record comes before the last event, so W proves the record, too.
+        // The record is written before the slice's last event, so a W that covers the event also covers the record.
         Position through = Position.min(end, last);
         return new Loss(stripe, Position.min(from, through.previous()), through, ordinals, kind);
     }

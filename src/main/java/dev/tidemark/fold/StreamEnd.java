@@ -17,12 +17,12 @@ import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * All that keepers and readers ask of an archive, but for its events. With this and the live log, a stream takes appends and gives its newer
- * events on a machine that lacks the archive.
+ * A summary of a stream's archive: everything that keepers and readers need from it, except the events. With this
+ * summary and the live log, an interim owner accepts appends and serves newer events without having the archive.
  *
- * @param stripes by their numbers
- * @param finish null unless the newest archived event is one
- * @param sequence that of the newest archived event; null if it has none
+ * @param stripes indexed by stripe number
+ * @param finish the stream's finish; null unless that is the newest archived event
+ * @param sequence the sequence of the newest archived event; null if it has none
  */
 public record StreamEnd(
         List<Stripe> stripes,
@@ -31,10 +31,14 @@ public record StreamEnd(
         ArchiveCount count,
         Figures figures) {
 
-    /** @param requests those of producers; null if they are too many to keep */
+    /**
+     * The archived state of one stripe.
+     *
+     * @param requests the stored requests of producers; null if they are too many to keep
+     */
     public record Stripe(Archived archived, @Nullable List<StoredRequest> requests) {}
 
-    /** See {@link ArchiveReader}. */
+    /** The archive's extent and size, as the methods of the same names in {@link ArchiveReader} return them. */
     public record Figures(Position earliest, long events, long bytes, List<Gap> removed) {}
 
     /** The end of a stream that has archived nothing. */
@@ -49,7 +53,7 @@ public record StreamEnd(
     }
 
     /**
-     * Blocks. On the stream's lane of the fold.
+     * Reads the summary from the archive. Blocks, and runs on the stream's lane.
      *
      * @param whole the archive with its part in the tier
      */

@@ -17,9 +17,12 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
-/** The fold's knowledge of one stream, and the state of its cycle. Everything but {@link #status} belongs to the fold/trim verticle. */
+/**
+ * The fold's state for one stream: its cycle, and what is known of its archive and live log. Only the stream's lane may
+ * use it, except that any thread may read {@link #status}.
+ */
 final class StreamFold {
-    /** Number of events in a span. The live log is trimmed in steps of this size. */
+    /** Most events in a new span of the {@link TrimIndex}. */
     private static final int SPAN_EVENTS = 64;
 
     /** The states of a cycle, in their order. A cycle may end in any of the last three. */
@@ -42,9 +45,9 @@ final class StreamFold {
         OUTDATED
     }
 
-    /** The worker that runs the cycles. By default, a stream has it alone. */
+    /** The worker that runs the cycles. The default methods suit a worker that serves only one stream. */
     interface Lane {
-        /** Notes that the cycle only waits for Redis from now on. */
+        /** Reports that the cycle only waits for Redis from now on, so that the lane may start another stream. */
         default void leave(StreamFold fold) {}
 
         /** Waits for an fsync without holding the lane. The result completes on the lane. */
@@ -69,11 +72,14 @@ final class StreamFold {
     private final List<Promise<Position>> waiting = new ArrayList<>(1);
 
     private final List<Promise<Position>> waitingForNext = new ArrayList<>();
-    /** The force that the cycle waits for; null if there is none. */
+    /** The fsync that the cycle waits for; null if there is none. */
     private ArchiveAppender.@Nullable Force forcing;
 
     private Copy copy = Copy.DONE;
-    /** Tasks to run when the cycle has ended, when the slice of its force is published or has failed, and when W is copied. */
+    /**
+     * Waiting tasks. The three lists run after the cycle, after the slice that awaits its fsync, and after the copy of
+     * W.
+     */
     private final List<Runnable> afterCycle = new ArrayList<>();
 
     private final List<Runnable> afterForce = new ArrayList<>();
@@ -87,11 +93,16 @@ final class StreamFold {
     private long archivedOrdinal;
     /** End of the archive at the last check, or after the last slice. */
     private Position archivedThrough = Position.ZERO;
-    /** The newest archived event of each stripe. Begins with {@link #startWatermark}. */
+    /**
+     * Id of the newest archived event of each stripe; {@link #startWatermark} until the stripe's first event is folded.
+     */
     private List<Position> lastArchived = List.of();
-    /** W before files of the archive were lost, while their events are searched for; else {@link Position#ZERO}. */
+    /**
+     * The W from before archive files were lost, while the fold searches for their events; otherwise {@link
+     * Position#ZERO}.
+     */
     private Position refoldThrough = Position.ZERO;
-    /** End of the archive when its ordinals became known, and their number. */
+    /** End of the archive, and its number of ordinals, at the time when {@link #accounted} was loaded. */
     private Position startWatermark = Position.ZERO;
 
     private long startOrdinal;
@@ -105,7 +116,7 @@ final class StreamFold {
     private long liveFloorOrdinal;
 
     private TrimIndex spans = new TrimIndex();
-    /** True if the spans reach back far enough before {@link #startWatermark} for a limit in bytes. */
+    /** True if the spans reach far enough before {@link #startWatermark} to apply the live log's limit in bytes. */
     private boolean bytesLearned;
 
     private Position trimmedBelow = Position.ZERO;
@@ -171,8 +182,8 @@ final class StreamFold {
     }
 
     /**
-     * Takes the position up to which the archive was proven. If the last slice didn't end there, everything known of archive and live log
-     * is learnt anew.
+     * Records the position up to which the archive's files were verified. If the last slice didn't end there, the
+     * cached state of archive and live log is dropped. If the position is below W, a search for the lost events begins.
      */
     void proven(Position through) {
         if (!knowsArchive() || !through.equals(archivedThrough)) {
@@ -187,12 +198,18 @@ final class StreamFold {
         archivedThrough = through;
     }
 
-    /** True if what lost files held is searched for: in memory and live log, up to {@link #refoldThrough}. */
+    /**
+     * True while the fold searches memory and live log for the events of lost archive files, up to {@link
+     * #refoldThrough}.
+     */
     boolean isRefolding() {
         return !refoldThrough.equals(Position.ZERO);
     }
 
-    /** The events of a stripe that this search hasn't found. Call this at its end. */
+    /**
+     * The events of a stripe that were in lost archive files, and weren't found again. Call this when the search has
+     * ended.
+     */
     List<Loss> notFound(int stripe) {
         StripeSnapshot memory = stream.snapshot(stripe);
         OrdinalSet there = accounted.get(stripe).copy();
@@ -202,8 +219,9 @@ final class StreamFold {
             there.addAll(slice.chunk().voided(slice.from()));
             there.add(slice.chunk().ordinal(slice.from()));
         }
-        // A reader that has the last event gets the gap, too. A free ordinal stands for the loss that the opening has
-        // found.
+        // The gap ends after the last archived event, so that a reader at that event gets it too. The free ordinal
+        // stands for the loss that was found when the stripe opened, so a range with that ordinal also covers that
+        // loss.
         Position end = Position.max(refoldThrough, archive.readableThrough().next());
         Position withFree = Position.max(end, memory.losses().through());
         return there.missingThrough(archive.provenOrdinal(stripe)).stream()
@@ -216,14 +234,14 @@ final class StreamFold {
                 .toList();
     }
 
-    /** Notes that the search is over, and that the events which it hasn't found are archived as lost. */
+    /** Ends the search for the events of lost files. The events that weren't found are now archived as {@code lost}. */
     void searched(List<Loss> lost) {
         lost.forEach(loss -> accounted.get(loss.stripe()).add(loss.ordinals()));
         archivedOrdinal = countArchived();
         refoldThrough = Position.ZERO;
     }
 
-    /** Takes the ordinals that the archive accounts for, by stripe. */
+    /** Sets the ordinals that the archive accounts for, by stripe, as they were loaded from the archive. */
     void archiveHas(List<OrdinalSet> ordinals) {
         accounted = List.copyOf(ordinals);
         archivedOrdinal = countArchived();
@@ -233,7 +251,7 @@ final class StreamFold {
         lastArchived = new ArrayList<>(Collections.nCopies(stream.stripes(), startWatermark));
     }
 
-    /** Takes the ordinals that the archive accounts for after a write, by stripe. */
+    /** Updates the ordinals that the archive accounts for, by stripe, after a write. */
     void accountedFor(List<OrdinalSet> ordinals) {
         accounted = ordinals;
         archivedOrdinal = countArchived();
@@ -243,7 +261,7 @@ final class StreamFold {
         return accounted.stream().mapToLong(OrdinalSet::count).sum();
     }
 
-    /** Notes a slice that is forced and published. */
+    /** Records a slice that is fsynced and published, and adds its events to the trim index. */
     void folded(List<Slice> slices, SliceCheck check) {
         accountedFor(check.accounted());
         archivedThrough = check.last();
@@ -295,7 +313,7 @@ final class StreamFold {
         return spans;
     }
 
-    /** Takes the beginning and size of the live log. */
+    /** Records the start and the size of the live log. */
     void liveLogIs(Position firstEntry, long floorOrdinal, FoldStatus.LiveLog seen) {
         knowsLiveLog = true;
         firstLive = firstEntry;
@@ -318,7 +336,7 @@ final class StreamFold {
         bytesLearned = true;
     }
 
-    /** True if the spans cover all bytes that are folded and live, or as many as a limit in bytes needs. */
+    /** True if the spans cover all folded events in the live log, or enough of them to apply the limit in bytes. */
     boolean knowsBytes() {
         return bytesLearned || liveFloorOrdinal >= startOrdinal;
     }
@@ -337,7 +355,10 @@ final class StreamFold {
         return isUrgent;
     }
 
-    /** Adds a caller that waits for a cycle that begins after now. True if the stream needs a place in the queue, or a better one. */
+    /**
+     * Adds a caller that waits for the next cycle to begin and end. Returns true if the stream must be added to the
+     * queue: it isn't queued, or has just become urgent.
+     */
     boolean await(Promise<Position> caller, boolean urgent) {
         boolean needsPlace = state == State.RESTING || (state == State.QUEUED && urgent && !isUrgent);
         isUrgent |= urgent;
@@ -352,7 +373,7 @@ final class StreamFold {
         state = State.QUEUED;
     }
 
-    /** Takes the stream out of the queue, for a cycle. */
+    /** Records that the queue has chosen this stream for the next cycle. */
     void called() {
         state = State.OPENING;
     }
@@ -367,7 +388,9 @@ final class StreamFold {
         state = State.RUNNING;
     }
 
-    /** Ends the cycle, and returns the callers that get its outcome. Nobody does if it only needs another turn. */
+    /**
+     * Ends the cycle, and returns the callers that get its outcome. Returns none if the cycle only needs another turn.
+     */
     List<Promise<Position>> end(boolean succeeded) {
         state = State.RESTING;
         if (succeeded && isTurnOver) {
@@ -379,7 +402,10 @@ final class StreamFold {
         return served;
     }
 
-    /** Runs the tasks that have waited for the cycle's end. True if the stream then needs another place in the queue. */
+    /**
+     * Runs the tasks that have waited for the cycle's end. Returns true if callers still wait, so that the stream must
+     * be queued again.
+     */
     boolean afterEnd() {
         takeAll(afterCycle).forEach(Runnable::run);
         return state == State.RESTING && !waiting.isEmpty();
@@ -391,7 +417,7 @@ final class StreamFold {
         return taken;
     }
 
-    /** Takes one slice of this turn. False if none is left: other streams come first now. */
+    /** Counts one slice against this turn. Returns false if the turn is used up, and other streams come first. */
     boolean takeSliceOfTurn() {
         isTurnOver = slicesLeft-- <= 0;
         return !isTurnOver;
@@ -411,18 +437,21 @@ final class StreamFold {
         lane.leave(this);
     }
 
-    /** Notes that other streams are folded while this one waits for an fsync. */
+    /** Records that the stream gives up its turn to wait for an fsync. */
     void giveUpTurn() {
         state = State.OUT_OF_TURN;
         endTurn();
     }
 
-    /** True if the archive has more bytes than retention allows, and a file that can go. */
+    /** True if the archive exceeds its size limit, and has an older file that could be pruned. */
     boolean fillsArchive() {
         return archive.bytes() > Math.max(stream.settings().ownArchiveMaxBytes(), archive.newestFileBytes());
     }
 
-    /** Forces the appended slice. If other streams share the force, the turn ends, and they are folded meanwhile. */
+    /**
+     * Fsyncs the appended slice. If the fsync is shared with other streams and still to come, this stream's turn ends,
+     * and the lane folds others meanwhile.
+     */
     Future<Void> force() {
         ArchiveAppender.Force force = archive.forceSoon();
         if (force.done().isDone() && !force.done().isCompletedExceptionally()) {
@@ -435,14 +464,16 @@ final class StreamFold {
         return lane.awaitOutside(this, force.done());
     }
 
-    /** Lets a force that the cycle waits for begin now. */
+    /** Makes the shared fsync that the cycle waits for begin now. */
     private void hurry() {
         if (forcing != null) {
             forcing.hurry().run();
         }
     }
 
-    /** Runs a task when the archive and the fold's knowledge of it agree, which they don't during a force. */
+    /**
+     * Runs a task now, or after the slice that awaits its fsync. During that wait, the archive is ahead of this state.
+     */
     void betweenSlices(Runnable task) {
         if (forcing == null) {
             task.run();
@@ -452,7 +483,7 @@ final class StreamFold {
         }
     }
 
-    /** Notes that the slice of a force is published, or has failed. */
+    /** Records that the slice which awaited its fsync is published or has failed, and runs the waiting tasks. */
     void forced() {
         forcing = null;
         takeAll(afterForce).forEach(Runnable::run);
@@ -468,7 +499,7 @@ final class StreamFold {
         }
     }
 
-    /** Runs {@code next} when nothing of the stream is under way any more. */
+    /** Runs {@code next} when the stream has no running cycle and no outstanding copy of W. */
     void whenQuiet(Runnable next) {
         if (isRunning()) {
             afterCycle.add(() -> whenQuiet(next));
@@ -486,13 +517,20 @@ final class StreamFold {
         return copy != Copy.DONE;
     }
 
-    /** True if a copy may begin now. Otherwise another one follows the copy under way. */
+    /**
+     * Returns true if a copy of W may begin now. Otherwise the running copy is marked as outdated, and another one
+     * follows it.
+     */
     boolean beginCopy() {
         copy = isCopying() ? Copy.OUTDATED : Copy.UNDER_WAY;
         return copy == Copy.UNDER_WAY;
     }
 
-    /** @param again runs if W has changed meanwhile */
+    /**
+     * Records that the copy of W has ended.
+     *
+     * @param again runs if another copy was requested meanwhile
+     */
     void copied(Runnable again) {
         boolean isOutdated = copy == Copy.OUTDATED;
         copy = Copy.DONE;

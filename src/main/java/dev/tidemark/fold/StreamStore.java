@@ -25,9 +25,11 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Stores each stream where it belongs: in the shared queue, in its folder, or in both. Nobody else asks where a stream lies. A move
- * runs on the stream's lane of the fold, so each change of a young stream passes that lane too, but doesn't wait there for its force. Any
- * thread.
+ * Creates, changes and deletes streams, wherever they are stored: in the shared queue, in their own folder, or in both.
+ * Callers needn't know which. Any thread.
+ *
+ * <p>A young stream's move to its folder runs on the stream's lane. So each change of a young stream is also submitted
+ * on that lane, but waits for its fsync without holding the lane.
  */
 public final class StreamStore implements RecordStore, KeyNote.Store {
     private static final Logger LOG = LoggerFactory.getLogger(StreamStore.class);
@@ -39,9 +41,7 @@ public final class StreamStore implements RecordStore, KeyNote.Store {
     private final Runnable removed;
     private final CallerContext callers;
 
-    /**
-     * @param removed is told of each young stream that has left Redis for good
-     */
+    /** @param removed called each time a deleted young stream has been removed from Redis and from the shared queue */
     public StreamStore(
             SharedQueue queue,
             ArchiveStreamStore folders,
@@ -57,20 +57,26 @@ public final class StreamStore implements RecordStore, KeyNote.Store {
         this.callers = callers;
     }
 
-    /** See {@link ArchiveStreamStore#archive}. */
+    /**
+     * The whole archive of a stream: its folder and its part in the shared queue. Fails like {@link
+     * ArchiveStreamStore#archive}.
+     */
     public ArchiveAppender archive(StreamId stream) {
-        // The row comes first, because the folders forget a young stream when it becomes idle.
+        // Ask the shared queue first, because the store of folders forgets a young stream that becomes idle.
         ArchiveAppender young = queue.catalog().has(stream) ? queue.archive(stream) : null;
         return young == null ? queue.archive(stream, folders.archive(stream)) : young;
     }
 
-    /** The archive of a stream's folder alone. */
+    /** The part of a stream's archive that lies in its own folder, without the shared queue. */
     public ArchiveAppender folder(StreamId stream) {
         ArchiveAppender ofYoung = queue.catalog().hasFolder(stream) ? queue.findFolder(stream) : null;
         return ofYoung == null ? folders.archive(stream) : ofYoung;
     }
 
-    /** See {@link ArchiveStreamStore#look}. */
+    /**
+     * Checks a stream for missing files. Returns true if its folder has lost its newest files, or if the shared queue
+     * has lost events of the stream. Blocks.
+     */
     public boolean look(StreamRecord record) {
         StreamId stream = record.id();
         boolean hasChanged = (folders.has(stream) || queue.catalog().hasFolder(stream)) && folders.look(record);
@@ -80,7 +86,7 @@ public final class StreamStore implements RecordStore, KeyNote.Store {
         return hasChanged || (queue.catalog().has(stream) && queue.catalog().hasLost(stream));
     }
 
-    /** See {@link Moves#tend}. */
+    /** Runs {@link Moves#tend} for a stream, between its folds. */
     public Future<Void> tend(StreamId stream) {
         return fold.of(stream)
                 .exclusively(stream, Executors.callable(() -> queue.moves().tend(stream)))
@@ -103,7 +109,10 @@ public final class StreamStore implements RecordStore, KeyNote.Store {
         return done.future().recover(failure -> ArchiveStreamStore.notWritten(stream, failure));
     }
 
-    /** Changes the row of a stream without a folder, and else the folder. */
+    /**
+     * Applies a change to the stream's row in the shared queue if the stream has no folder, and otherwise to the
+     * folder.
+     */
     private Future<Void> change(
             StreamId stream, Supplier<CompletableFuture<Void>> young, Supplier<Future<Void>> folder) {
         BooleanSupplier lacksFolder =
@@ -138,8 +147,8 @@ public final class StreamStore implements RecordStore, KeyNote.Store {
 
     @Override
     public Future<Void> replace(StreamRecord record) {
-        // Each change of a young stream repeats its record in the shared queue, so a stream with a large record leaves.
-        // If that fails, as on a full disk, the queue takes the record.
+        // Each change of a young stream repeats its record in the shared queue, so a stream with a large record moves
+        // to its folder. If the move fails, as on a full disk, the record is written to the queue anyway.
         return record.staysDirect() && queue.catalog().has(record.id())
                 ? leaveQueue(record.id()).transform(tried -> write(record))
                 : write(record);
@@ -153,7 +162,7 @@ public final class StreamStore implements RecordStore, KeyNote.Store {
 
     private Future<Void> write(StreamRecord record) {
         StreamId id = record.id();
-        // A folder's stream may have a row, or get one meanwhile.
+        // A stream with a folder may also have a row, or get one meanwhile. That row needs the new record too.
         Supplier<Future<Void>> row = () -> queue.exists()
                 ? onLane(
                         id,
@@ -167,7 +176,7 @@ public final class StreamStore implements RecordStore, KeyNote.Store {
                 () -> folders.replace(record).compose(written -> row.get()));
     }
 
-    /** Only folders are renamed. */
+    /** Renames a stream. A young stream first moves to its folder, because only folders can be renamed. */
     @Override
     public Future<Void> rename(StreamRecord from, CatalogEntry history, CatalogEntry next) {
         StreamId id = from.id();
@@ -177,7 +186,10 @@ public final class StreamStore implements RecordStore, KeyNote.Store {
                 .compose(left -> folders.rename(from, history, next));
     }
 
-    /** A folder's tombstone is final, so the deletion stands also if the queue can't take one. */
+    /**
+     * Writes the tombstone of a deleted stream. A tombstone in the folder is final, so the deletion succeeds even if
+     * the shared queue can't store its own.
+     */
     @Override
     public Future<Void> bury(StreamRecord record) {
         StreamId id = record.id();
@@ -246,7 +258,7 @@ public final class StreamStore implements RecordStore, KeyNote.Store {
                 .compose(noted -> fold.of(stream).quiet(stream));
     }
 
-    /** Lets go of what the fold knows of an idle stream. */
+    /** Drops the state that the fold and the stores keep in memory for an idle stream. */
     public void forget(LiveStream stream) {
         StreamId id = stream.id();
         fold.of(id).forgetIdle(stream, () -> {

@@ -10,6 +10,8 @@ public interface TrimBounds {
     Bounds of(StreamSettings settings, long nowMs);
 
     /**
+     * The limits for one trim.
+     *
      * @param keepEvents number of newest events to keep; {@link Long#MAX_VALUE} for no bound
      * @param keepBytes payload bytes of newest events to keep; {@link Long#MAX_VALUE} for no bound
      * @param keepFrom position below which entries should go; {@link Position#ZERO} for no bound

@@ -5,8 +5,9 @@ import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Remembers the folded events that are still in the live log, in steps of some events. So the fold knows where to trim without asking
- * Redis. The spans are rows in one array, because each event of a slow stream is a span. Owned by the fold.
+ * An index of the folded events that are still in the live log, so that the fold finds the position of a trim without
+ * asking Redis. It has one <i>span</i> for each run of events. The spans are rows in one array to save memory, because
+ * each event of a slow stream is its own span. Owned by the stream's lane.
  */
 final class TrimIndex {
     private static final int SPANS_MAX = 512;
@@ -62,7 +63,7 @@ final class TrimIndex {
         return rows[row * WIDTH + column];
     }
 
-    /** Joins neighbours into spans of equal width, about half as many as allowed. */
+    /** Merges neighbouring spans into spans of about equal width, so that about half of {@link #SPANS_MAX} remain. */
     private void halve() {
         long start = at(0, ORDINAL);
         long width = (at(size - 1, ORDINAL) - start) / (SPANS_MAX / 2) + 1;

@@ -13,8 +13,9 @@ import java.util.function.IntFunction;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Finds the position at which retention wants the live log of a stream to begin. Events folded since the start are known here; earlier ones
- * are looked up in Redis. On the fold/trim verticle.
+ * Translates the bounds of retention into the position at which a stream's live log should begin. Events that were
+ * folded since the start are in the {@link TrimIndex}. Earlier ones are read from Redis and added to that index. Runs
+ * on the stream's lane.
  */
 final class TrimWindow {
     private static final int PAGE = 500;
@@ -25,7 +26,7 @@ final class TrimWindow {
         this.reader = reader;
     }
 
-    /** The position below which retention wants entries gone, without regard to W. */
+    /** The position below which retention wants entries removed, before W caps it. */
     Position retentionBound(StreamFold fold, TrimBounds.Bounds wanted) {
         StreamSnapshot memory = fold.stream.snapshot();
         Position below = wanted.keepFrom();
@@ -63,7 +64,7 @@ final class TrimWindow {
         }
     }
 
-    // ---- answers of Redis ----
+    // ---- queries to Redis ----
 
     /**
      * Finds out where the live log begins and how large it is.
@@ -80,9 +81,8 @@ final class TrimWindow {
                             for (int s = 0; s < firsts.size(); s++) {
                                 List<Event> events = firsts.get(s).events();
                                 boolean none = events.isEmpty();
-                                // Ordinals count here, because Redis's own count includes entries that aren't
-                                // acknowledged
-                                // yet.
+                                // Count by ordinals, because Redis's own count includes entries that aren't
+                                // acknowledged yet.
                                 floor += none
                                         ? fold.accounted().get(s).count()
                                         : events.get(0).ordinal() - 1;
@@ -116,7 +116,10 @@ final class TrimWindow {
 
     // ---- events from before the start ----
 
-    /** Learns about events that were folded before the start and are still live. True if there may be more to learn after a trim. */
+    /**
+     * Adds events to the trim index that were folded before the start and are still in the live log. Returns true if
+     * there may be more to add after a trim.
+     */
     Future<Boolean> learn(StreamFold fold, TrimBounds.Bounds wanted) {
         if (wanted.keepBytes() == Long.MAX_VALUE || fold.knowsBytes()) {
             return learnOldest(fold, wanted);
@@ -126,7 +129,7 @@ final class TrimWindow {
                 .compose(learnt -> learnOldest(fold, wanted));
     }
 
-    /** Reads backwards from the end of the archive at the start, no further than the limit in bytes reaches. */
+    /** Indexes the live log backwards from the W of the start, until the events exceed the limit in bytes. */
     private Future<Void> learnBytes(StreamFold fold, Position before, long lastOrdinal, long left) {
         return pages(fold, stripe -> reader.rangeReverse(fold.stream.stripe(stripe), before, Position.ZERO, PAGE))
                 .compose(pages -> {
@@ -152,13 +155,14 @@ final class TrimWindow {
     }
 
     /**
-     * Reads the oldest page of events that are folded and still live, unless a span ends near them; true if there were any. The spans of a
-     * long live log are wider than a page, so without the slack every event would be read again before its trim.
+     * Indexes the oldest page of folded events in the live log, unless a span already ends near them. Returns true if
+     * events were added. "Near" allows some slack: the spans of a long live log are wider than a page, so otherwise
+     * every event would be read again before its trim.
      */
     private Future<Boolean> learnOldest(StreamFold fold, TrimBounds.Bounds wanted) {
         long gone = fold.stream.snapshot().lastOrdinal() - wanted.keepEvents();
         long oldest = fold.spans().oldestOrdinal();
-        // A short live log is trimmed to the event, also if memory no longer has that event.
+        // A short live log is trimmed exactly, even if the first event to keep has left memory.
         boolean isSought = fold.stream.stripes() == 1
                 && wanted.keepEvents() <= fold.stream.settings().tailCapacity()
                 && gone > 0
@@ -170,7 +174,7 @@ final class TrimWindow {
             return Future.succeededFuture(false);
         }
         Position watermark = fold.archive.readableThrough();
-        // A pack that the last trim has left may have events below, which count as gone.
+        // The last trim may have left a pack that begins with older events. Those count as trimmed.
         Position after = fold.firstLive().previous();
         return pages(fold, stripe -> reader.range(fold.stream.stripe(stripe), after, watermark, PAGE))
                 .map(pages -> {

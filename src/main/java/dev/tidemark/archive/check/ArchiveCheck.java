@@ -30,10 +30,11 @@ import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Checks the archive of one stream from its first file to its last. Each {@link #next} checks a bounded part, in memory that doesn't grow
- * with the archive. The check looks at the CRC of each excerpt, at rising ids, and at ordinals, which must be there or accounted for. Each
- * file must continue the one before, so that a missing or exchanged file shows, or one of another stream. The check never writes, and
- * doesn't use the queue library, which could write or repair. Blocks; one thread at a time. Other threads may append meanwhile.
+ * Checks the archive of one stream from its first file to its last. Each {@link #next} checks a bounded part, in memory
+ * that doesn't grow with the archive. The check verifies each excerpt's CRC, that ids rise, and that every ordinal is
+ * accounted for. Each file must continue the previous one, which reveals missing and swapped files, and those of other
+ * streams. The check never writes, and doesn't use the queue library, which could write or repair. Blocks; one thread
+ * at a time. Other threads may append meanwhile.
  */
 public final class ArchiveCheck implements StreamCheck {
     /** Excerpts that one call of {@link #next} looks at. */
@@ -66,8 +67,8 @@ public final class ArchiveCheck implements StreamCheck {
     private int filesSeen;
 
     /**
-     * @param proven end of the part that must be good
-     * @param running the files as a running server has them, to take note of damage; null if none has
+     * @param proven end of the part that must be intact
+     * @param running the files of a running server, to which damage is reported; null if no server has them
      */
     public ArchiveCheck(ArchiveFolder folder, int excerptBytesMax, ProvenEnd proven, @Nullable OpenFiles running) {
         this.folder = folder;
@@ -119,7 +120,7 @@ public final class ArchiveCheck implements StreamCheck {
     }
 
     private int[] list() {
-        // A running server may just be making a file behind the proven part.
+        // A running server may just be creating a file after the verified part.
         int[] listed = Arrays.stream(folder.cycles())
                 .filter(cycle -> !proven.isBefore(cycle, 0))
                 .toArray();
@@ -194,7 +195,7 @@ public final class ArchiveCheck implements StreamCheck {
         return bytesOfEarlier + (open == null ? 0 : open.at);
     }
 
-    /** Number of the first excerpt of a file that may not have been forced. */
+    /** Number of the first excerpt of a file that may not have been fsynced. */
     private long firstUnforced(CheckedFiles.Start start) throws IOException {
         try (RollFileScan end = new RollFileScan(folder.file(start.cycle()), excerptBytesMax)) {
             return end.beforeLastKnown(Recovery.UNFORCED_MAX);

@@ -27,7 +27,7 @@ import java.util.function.Consumer;
  * ({@link RollFileScan}) and its own count of ordinals ({@link CheckedOrdinals}).
  */
 public final class CheckRules {
-    /** Greatest number of findings of one kind that are told of one file; the rest is only counted. */
+    /** Most findings of one kind that are reported for one file; the rest are only counted. */
     private static final int ALIKE_MAX = 20;
 
     private final ArchiveFolder folder;
@@ -49,7 +49,10 @@ public final class CheckRules {
     long eventsRead;
     /** Number of events ever archived, up to here. */
     private long events;
-    /** Cycle that the previous file belongs to, then the cycle in its name; {@link RollFiles#NONE} before the first file. */
+    /**
+     * Cycles of the previous file: the one that its content belongs to, and the one in its name. {@link RollFiles#NONE}
+     * before the first file.
+     */
     private int before = RollFiles.NONE;
 
     private int beforeName = RollFiles.NONE;
@@ -85,17 +88,17 @@ public final class CheckRules {
         return folder.idText(position);
     }
 
-    /** Takes the totals of everything that was pruned. Files below that may be missing. */
+    /** Sets the totals of everything that was pruned. Older files may be missing. */
     void pruned(ArchiveTotals before) {
         pruned = before;
     }
 
-    /** Tells a finding about a file as a whole; {@code event} is the event before it, if that is known. */
+    /** Reports a finding about a file as a whole; {@code event} is the event before it, if that is known. */
     private void tell(Kind kind, int cycle, Position event, String what) {
         findings.accept(new Finding(kind, name(cycle), Finding.NONE, event, what));
     }
 
-    /** Tells a finding in the current file. If there are many of one kind, only the number of the rest is told. */
+    /** Reports a finding in the current file. Beyond {@link #ALIKE_MAX} of one kind, findings are only counted. */
     private void tellHere(Kind kind, long excerpt, Position event, String what) {
         if (alike.merge(kind, 1, Integer::sum) <= ALIKE_MAX) {
             findings.accept(new Finding(kind, name(file.cycle()), excerpt, event, what));
@@ -113,7 +116,7 @@ public final class CheckRules {
 
     // ---- files
 
-    /** Takes note of a file that can't be walked at all. */
+    /** Reports a file that can't be scanned at all. */
     void unusable(Start start, boolean isNewest) {
         boolean neverProven = isNewest && proven.cycle() < start.cycle() && proven.by() != ProvenEnd.By.SERVER;
         Kind kind = start.unreadable() ? Kind.UNREADABLE : neverProven ? Kind.NOTE : Kind.DAMAGED;
@@ -131,7 +134,7 @@ public final class CheckRules {
         newest = newestCycle;
     }
 
-    /** Finds the first excerpt of a file that may not have been forced. */
+    /** Finds the first excerpt of a file that may not have been fsynced. */
     interface Unforced {
         long first() throws IOException;
     }
@@ -160,7 +163,11 @@ public final class CheckRules {
         }
     }
 
-    /** @param ended false if the file goes on behind the part that is checked */
+    /**
+     * Reports the findings at the end of a file.
+     *
+     * @param ended false if the file continues after the part that is checked
+     */
     void endOfFile(RollFileScan scan, boolean ended) {
         long count = scan.next;
         if (ended && scan.cutShort) {
@@ -336,7 +343,7 @@ public final class CheckRules {
         }
         boolean known = waypoint.compareKey(last) == 0 && waypoint.eventsBefore() == events;
         if (repeated) {
-            // The repeated event took the place of others. Tell their ordinals before the waypoint's figures are taken.
+            // The repeated event replaced others. Report their ordinals before adopting the waypoint's totals.
             missingOrdinals(true);
             repeated = false;
         }
@@ -381,7 +388,7 @@ public final class CheckRules {
         } else if (continues && waypoint.compareKey(last) == 0 && !isMiscounted(waypoint)) {
             beforeDoubted = false;
         } else if (isShort && damagedSinceWaypoint > 0) {
-            // The damage was told, and explains what is missing.
+            // The damage is already reported, and explains the missing events.
             return;
         } else if (beforeDoubted) {
             beforeDoubted = false;

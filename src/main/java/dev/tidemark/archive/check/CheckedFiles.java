@@ -23,13 +23,14 @@ final class CheckedFiles {
     private static final int FIRST_EVENT_WITHIN = 512;
 
     /**
-     * A roll file.
+     * The facts from the start of a roll file.
      *
      * @param cycle cycle in its name
-     * @param content cycle that its start tells, which is where the file belongs; {@code cycle} if it doesn't tell
-     * @param before totals before it, as its head says; empty if that can't be read
+     * @param content cycle according to its first excerpts, which is where the file belongs; {@code cycle} if they
+     *     don't say
+     * @param before totals before the file, from its first waypoint; empty if that can't be read
      * @param bytes approximate size up to its last excerpt
-     * @param headerGood true if its header is as it was written, as far as that can be told
+     * @param headerGood true if its header shows no change
      * @param unreadable true if its content couldn't be read, so that nothing is known of it
      * @param trouble reason why the file can't be used; empty if it can
      */
@@ -93,7 +94,7 @@ final class CheckedFiles {
             }
             RollFileHeader.Verdict header = RollFileHeader.check(file);
             if (header == RollFileHeader.Verdict.BAD) {
-                // The header may have been written during the first look.
+                // The header may have been written during the first check.
                 header = RollFileHeader.check(file);
             }
             if (header == RollFileHeader.Verdict.BAD) {
@@ -123,7 +124,7 @@ final class CheckedFiles {
             } else if (found == RollFileScan.Found.DAMAGED) {
                 lacksStart |= scan.number == 0;
             } else if (found == RollFileScan.Found.EXCERPT && excerpt.hasEvents()) {
-                // Older files don't tell their cycle. Their events do.
+                // Files of older formats don't store their cycle, so derive it from their events.
                 content = folder.rule().idsTellTime() ? folder.files().cycleOf(excerpt.key()) : cycle;
                 // Damage may have taken the first days of a long file.
                 boolean mayBeLong =

@@ -15,7 +15,7 @@ import java.util.TreeMap;
  * <p>It doesn't use {@link dev.tidemark.event.id.OrdinalSet}, with which the fold counts, so that a check doesn't share its mistakes.
  */
 final class CheckedOrdinals {
-    /** Width of the time slots in which entries ahead of the last id are noted. */
+    /** Width of the time slots in which entries ahead of the last id are grouped. */
     private static final long BUCKET_MS = 1_000;
 
     /** All ordinals up to this one are accounted for. */
@@ -29,7 +29,7 @@ final class CheckedOrdinals {
     /** Highest ordinal of the entries ahead of the last id, by the end of the second in which they arrived. */
     private final TreeMap<Long, Long> ahead = new TreeMap<>();
 
-    /** Takes an event's ordinal; false if it was there before. */
+    /** Adds an event's ordinal. Returns false if it is a duplicate. */
     boolean event(long ordinal, Position id, Position entry) {
         if (ordinal > doubtThrough && contains(ordinal)) {
             return false;
@@ -92,7 +92,7 @@ final class CheckedOrdinals {
         return before != null && before.getValue() >= ordinal;
     }
 
-    /** Takes all missing ordinals up to {@code ordinal} as explained by damage that was found. */
+    /** Treats all missing ordinals up to {@code ordinal} as explained by damage that was found. */
     void doubt(long ordinal) {
         if (ordinal > through) {
             account(through + 1, ordinal);
@@ -100,7 +100,7 @@ final class CheckedOrdinals {
         doubtThrough = Math.max(doubtThrough, ordinal);
     }
 
-    /** Gives the ordinals that should be there by now and aren't, each only once. */
+    /** Returns the ordinals that should be there by now and aren't. Each is returned only once. */
     List<OrdinalRange> takeMissing() {
         List<OrdinalRange> missing = new ArrayList<>();
         while (through < arrived) {

@@ -2,9 +2,12 @@ package dev.tidemark.archive.check;
 
 import java.util.function.LongSupplier;
 
-/** Limits how fast {@link QuickCheck} reads the heads of roll files, so that years of files don't occupy the disk after a start. Any thread. */
+/**
+ * Limits how fast {@link QuickCheck} reads the heads of roll files (header and first waypoint), so that years of files
+ * don't occupy the disk after a start. Any thread.
+ */
 public final class HeadBudget {
-    /** Heads that may be read at once, which is all of a small archive. */
+    /** Heads that may be read without waiting, which covers a small archive. */
     public static final int FIRST = 5_000;
 
     public static final int PER_SECOND = 200;

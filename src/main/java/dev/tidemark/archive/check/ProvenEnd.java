@@ -9,8 +9,8 @@ import dev.tidemark.event.id.Position;
 import java.nio.file.Path;
 
 /**
- * The end of the part of an archive that was once proven to be good and forced. A fault in that part is damage. A fault behind it was
- * perhaps just never finished.
+ * The end of the part of an archive that is known to have been intact and fsynced. A fault in that part is damage. A
+ * fault after it may just be an unfinished write.
  *
  * @param by source of the proof
  * @param cycle file of the last excerpt that is proven, or {@link RollFiles#NONE}
@@ -20,11 +20,11 @@ import java.nio.file.Path;
 public record ProvenEnd(By by, int cycle, long count, Position last) {
     /** Sources of a proof. */
     enum By {
-        /** No source: the archive was never closed cleanly, or the note of that is gone. */
+        /** No source: the archive was never closed cleanly, or the marker is gone. */
         NOBODY,
         /** The marker of a clean stop. */
         CLEAN_STOP,
-        /** The running server. Nothing behind its proven part is checked. */
+        /** The running server. Nothing after its published end is checked. */
         SERVER
     }
 
@@ -37,7 +37,7 @@ public record ProvenEnd(By by, int cycle, long count, Position last) {
         return new ProvenEnd(By.SERVER, end.cycle, end.count, end.last);
     }
 
-    /** The end that the marker of a clean stop tells, if there is one. */
+    /** The end according to the marker of a clean stop, if there is one. */
     public static ProvenEnd ofMarker(Path folder) {
         ArchiveTotals marker = CleanClose.read(folder);
         // Retention may have removed the file of an old marker.
@@ -46,7 +46,7 @@ public record ProvenEnd(By by, int cycle, long count, Position last) {
                 : new ProvenEnd(By.CLEAN_STOP, marker.cycle, marker.count, marker.last);
     }
 
-    /** True if an excerpt of a file lies behind the part that is checked. */
+    /** True if an excerpt of a file lies after the part that is checked. */
     boolean isBefore(int file, long excerpt) {
         return by == By.SERVER && (file > cycle || (file == cycle && excerpt >= count));
     }

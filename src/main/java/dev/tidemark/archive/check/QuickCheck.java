@@ -17,23 +17,25 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Takes a quick look at an archive's folder: the heads of the files show which other files are missing. Nothing else is read. A look goes on
- * where the last one ended, as long as the older files are the same. Blocking.
+ * A cheap check of an archive's folder. It reads only the head of each file, whose waypoint names the previous file,
+ * and so finds missing files. A check continues where the last one ended, as long as the older files are the same.
+ * Blocks.
  */
 public final class QuickCheck {
     private final ArchiveFolder folder;
     private final HeadBudget budget;
 
     /**
-     * State of a folder. Its size doesn't depend on the number of files, because one is kept for each folder.
+     * The result of a check, from which the next one continues. Its size doesn't depend on the number of files, because
+     * one is kept for each folder.
      *
-     * @param changed another number after each change of the folder; that of a closed archive changes whenever it is used
+     * @param changed differs after each change of the folder; for a closed archive, also after each use
      * @param through cycle of the newest file whose head was read, or {@link RollFiles#NONE}
      * @param files hash of the cycles up to there
      * @param usable cycle of the newest usable file among those, or {@link RollFiles#NONE}
      * @param hasFaults true if files are missing or unusable
-     * @param isUnfinished true if the budget has ended before the last file
-     * @param ends sum of the places at which the files up to {@code through} end
+     * @param isUnfinished true if the budget ran out before the last file
+     * @param ends sum of the offsets at which the files up to {@code through} end
      * @param bytes the folder's size on disk, as far as the heads that were read show it
      */
     public record Look(
@@ -59,11 +61,12 @@ public final class QuickCheck {
     }
 
     /**
-     * Looks at the folder and notes what is wrong.
+     * Checks the folder, and reports faults to {@code troubles}.
      *
-     * @param before result of the last look
+     * @param before result of the last check
      * @param changedMs time of the folder's last change
-     * @param views gives the archive, if it is open; otherwise only the files that a clean stop left are looked at
+     * @param views returns the archive's view, or null if it isn't open; then only the files up to the last clean stop
+     *     are checked
      */
     public Look look(
             Look before,
@@ -101,7 +104,7 @@ public final class QuickCheck {
         return Arrays.stream(cycles).filter(cycle -> cycle <= through).reduce(0, (hash, cycle) -> 31 * hash + cycle);
     }
 
-    /** True if a file was judged on the way from one look to the next. */
+    /** True if a file was examined between two results. */
     private boolean isBetween(Look from, String file, Look to) {
         int cycle = folder.files().cycleOf(file);
         return cycle > from.through && (cycle <= to.through || !to.isUnfinished);
@@ -112,11 +115,11 @@ public final class QuickCheck {
     }
 
     /**
-     * Reads the heads that follow those of a look, as far as the budget allows.
+     * Reads the heads after those of an earlier check, as far as the budget allows.
      *
-     * @param cycles the roll files, rising
-     * @param proven end of the part to judge: files above it are still being made, or are left to recovery
-     * @param wrong takes descriptions of the faults, by file
+     * @param cycles the roll files, ascending
+     * @param proven end of the part to judge: later files are still being created, or are left to recovery
+     * @param wrong receives descriptions of the faults, by file
      */
     private Look run(Look from, long changed, int[] cycles, ProvenEnd proven, Map<String, String> wrong) {
         CheckedFiles files = new CheckedFiles(folder, Archive.EXCERPT_BYTES_CEILING);

@@ -15,7 +15,7 @@ import java.util.Arrays;
 /**
  * Reads a roll file from its first byte to its last excerpt, without the queue library and without ever writing. Nothing is mapped, nothing
  * is waited for, and no table is made. So a scan may run on files of a stopped server, on a copy that can't be written, and beside a server
- * that appends. Where the chain of lengths breaks, the scan goes on at the next place that the file's index knows, as readers do. One
+ * that appends. Where the chain of lengths breaks, the scan continues at the next excerpt that the file's index knows, as readers do. One
  * thread.
  *
  * <p>It has nothing in common with {@link ExcerptReader}, so that a check doesn't share a reader's mistakes.
@@ -34,7 +34,7 @@ final class RollFileScan implements AutoCloseable {
     private static final int NOT_COMPLETE = 0x8000_0000;
     private static final int META_DATA = 0x4000_0000;
     private static final int LENGTH_MASK = 0x3fff_ffff;
-    /** Most looks at a file end at its first event. */
+    /** Size of the first read. Most scans end at a file's first event. */
     private static final int WINDOW_BYTES_MIN = 1 << 13;
 
     private static final int WINDOW_BYTES = 1 << 20;
@@ -62,11 +62,11 @@ final class RollFileScan implements AutoCloseable {
     long at;
     /** Description of the last fault. */
     String trouble = "";
-    /** True, at the end, if the file goes on behind the part that could be reached. */
+    /** True, at the end, if the file continues after the part that could be reached. */
     boolean cutShort;
-    /** Number of places in the index that don't lead to their excerpt. */
+    /** Number of index entries that don't lead to their excerpt. */
     long wrongPlaces;
-    /** Number of the first excerpt whose place in the index is wrong. */
+    /** Number of the first excerpt whose index entry is wrong. */
     long firstWrongPlace;
 
     RollFileScan(Path file, int excerptBytesMax) throws IOException {
@@ -230,7 +230,7 @@ final class RollFileScan implements AutoCloseable {
         if (there >= windowAt && there + length <= windowAt + window.limit()) {
             return;
         }
-        // Whoever passes over the index reads little. Whoever goes on reads much.
+        // A jump over the index keeps the buffer's size. A sequential read grows the buffer.
         boolean goesOn = there >= windowAt && there <= windowAt + window.limit() && window.limit() > 0;
         int wanted = goesOn ? WINDOW_GROWTH * window.capacity() : window.capacity();
         if (window.capacity() < Math.max(length, Math.min(wanted, WINDOW_BYTES))) {

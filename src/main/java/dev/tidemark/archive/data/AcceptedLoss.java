@@ -11,8 +11,9 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The note by which {@code restore --accept-loss} asks the first start to mark no gap where the backup ends. The note ends with the first
- * reservation of ids, so it never hides a later loss. Older versions ignore it, and mark the gap. Calls block.
+ * The marker file by which {@code restore --accept-loss} asks the first start not to record a gap where the backup
+ * ends. The marker expires with the first reservation of ids, so it never hides a later loss. Older versions ignore it,
+ * and record the gap. Calls block.
  *
  * @param except the streams whose end the backup has lost, and that get the gap anyway. Each is a line of the file
  */
@@ -26,7 +27,7 @@ public record AcceptedLoss(Set<Generation> except) {
                 true);
     }
 
-    /** Null if there is no note, or if a server has run here. */
+    /** Reads the marker. Null if there is none, or if a server has already run in this directory. */
     public static @Nullable AcceptedLoss in(DataDirectory data) {
         try {
             Set<Generation> except = Files.readAllLines(file(data)).stream()

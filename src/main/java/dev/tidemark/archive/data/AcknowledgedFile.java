@@ -73,7 +73,11 @@ public final class AcknowledgedFile implements AutoCloseable {
         force();
     }
 
-    /** @param boot changes when the machine starts anew; 0 if unknown */
+    /**
+     * Opens or creates the file.
+     *
+     * @param boot changes at each boot of the machine; 0 if unknown
+     */
     static AcknowledgedFile open(Path file, long boot) {
         try {
             return new AcknowledgedFile(
@@ -117,7 +121,10 @@ public final class AcknowledgedFile implements AutoCloseable {
         return number == 0 ? Position.ZERO : new EventId(number).position();
     }
 
-    /** Notes in all slots that later acknowledgements may be missing. The next process must know that too. */
+    /**
+     * Marks in all slots that later acknowledgements may be missing. The mark is stored, because the next process must
+     * know that too.
+     */
     public synchronized void doubtAll() {
         slots.forEach((key, slot) -> new Slot(slot, key).certain(false));
     }
@@ -179,12 +186,12 @@ public final class AcknowledgedFile implements AutoCloseable {
             return position(block.getLong(entryAt));
         }
 
-        /** Ordinal of that entry; negative if none was ever noted for the stripe. */
+        /** Ordinal of that entry; negative if none was ever recorded for the stripe. */
         public long ordinal() {
             return block.getLong(ordinalAt) - 1;
         }
 
-        /** Notes that everything up to {@code entry} is acknowledged. */
+        /** Records that everything up to {@code entry} is acknowledged. */
         public void acknowledged(Position entry, long ordinal) {
             block.putLong(entryAt, EventId.fits(entry) ? EventId.of(entry).number() : 0);
             block.putLong(ordinalAt, ordinal + 1);
@@ -217,7 +224,7 @@ public final class AcknowledgedFile implements AutoCloseable {
         }
     }
 
-    /** Waits until everything is on disk. Blocks. */
+    /** Fsyncs the file, and first grows it if few slots are free. Blocks. */
     public void force() {
         MappedByteBuffer[] all;
         synchronized (this) {

@@ -54,7 +54,7 @@ public final class DataDirectory implements AutoCloseable {
     private final ReservationFile reservation;
     private volatile int format;
 
-    /** Tells that the directory can't be used; the message says which and why. */
+    /** Signals that the directory can't be used; the message says which and why. */
     public static final class Refused extends RuntimeException {
         private static final long serialVersionUID = 1L;
 
@@ -266,7 +266,10 @@ public final class DataDirectory implements AutoCloseable {
         return found;
     }
 
-    /** Keeps servers out that don't read a {@link dev.tidemark.event.StoredFormat}. Must have returned before anything is written in it. */
+    /**
+     * Raises the directory's {@link dev.tidemark.event.StoredFormat}, so that servers which can't read that format
+     * refuse to start. Must return before anything is written in that format.
+     */
     public synchronized void mark(int format) throws IOException {
         IdFile present = IdFile.read(path.resolve(ID));
         if (present == null || present.format() < format) {
@@ -289,8 +292,9 @@ public final class DataDirectory implements AutoCloseable {
     }
 
     /**
-     * The path, with marks that tell this directory from a copy, even from one in a container with the same path and host name. Another
-     * place after a restart means little: machines, disks and containers come and go.
+     * The path, with the host and a hash that distinguish this directory from a copy, even from one in a container with
+     * the same path and host name. A different value after a restart means little, because machines, disks and
+     * containers change.
      */
     public String place() {
         Object file;
@@ -333,7 +337,7 @@ public final class DataDirectory implements AutoCloseable {
         void write(Path directory) throws IOException;
     }
 
-    /** Gives a new data directory its archives, all in one step. */
+    /** Fills a new data directory with archives, atomically. */
     public void fillArchive(Archives archives) throws IOException {
         Path unfinished = path().resolve(UNFINISHED_ARCHIVE);
         Disk.deleteTree(unfinished);
@@ -361,7 +365,7 @@ public final class DataDirectory implements AutoCloseable {
         return AcknowledgedFile.open(path.resolve("acknowledged"), bootId);
     }
 
-    /** Gives the lock up. */
+    /** Releases the lock. */
     @Override
     public void close() {
         if (lockFile.isOpen()) {

@@ -67,7 +67,7 @@ public final class DeletedFile {
         }
     }
 
-    /** Returns those of some generations that were deleted. */
+    /** Returns those of the given generations that were deleted. */
     public Set<Generation> among(Set<Generation> asked) {
         Set<Generation> deleted = new HashSet<>();
         for (Path part : List.of(older, file)) {

@@ -19,7 +19,10 @@ import java.util.List;
 import java.util.Locale;
 import java.util.stream.Stream;
 
-/** The archive's use of the file system, except for the queue's own files. Tests make a disk fail. All calls block. */
+/**
+ * The archive's file operations, except those of the queue library. Tests override methods to make a disk fail. All
+ * calls block.
+ */
 public class Disk {
     public static final Disk REAL = new Disk();
 
@@ -54,7 +57,7 @@ public class Disk {
         }
     }
 
-    /** Makes a directory and the missing ones above it, and forces the entry of each new one. */
+    /** Creates a directory and its missing parents, and fsyncs the entry of each new one. */
     public static void createDirectories(Path directory) throws IOException {
         BlockingCalls.check();
         Path absolute = directory.toAbsolutePath();
@@ -79,9 +82,9 @@ public class Disk {
     }
 
     /**
-     * Gives a file new content, all of it or nothing.
+     * Replaces a file's content atomically.
      *
-     * @param forced true to wait until that is on disk; otherwise the file may be the old one, torn or gone after a power loss
+     * @param forced true to fsync; otherwise the file may be the old one, torn or gone after a power loss
      */
     public static void replace(Path file, String content, boolean forced) throws IOException {
         BlockingCalls.check();
@@ -127,7 +130,7 @@ public class Disk {
         Files.deleteIfExists(root);
     }
 
-    /** Makes the exception that says what failed. A full disk has a kind of its own. */
+    /** Wraps a failure in an {@link ArchiveException} with the given message. A full disk gets its own kind. */
     public static ArchiveException failed(String what, Throwable cause) {
         if (cause instanceof ArchiveException told) {
             return told;

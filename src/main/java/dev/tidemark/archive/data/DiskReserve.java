@@ -7,15 +7,21 @@ import dev.tidemark.archive.ArchiveException;
  * free space still have room. None fills the disk, because a mapped write would end the process then.
  */
 public final class DiskReserve {
-    /** Left by events, and by new young streams. */
+    /** The reserve for writes of events, and for new young streams. */
     public static final long GROWTH_BYTES = 64L << 20;
-    /** Left by new folders. Their streams can take events into Redis for a while after the folds have stopped. */
+    /**
+     * The reserve for new folders. It is smaller, so that new streams can still take events into Redis for a while
+     * after the folds have stopped.
+     */
     public static final long FOLDER_BYTES = 48L << 20;
-    /** Left by changes and deletions of young streams, and by retention. The rest lets a compaction copy one file. */
+    /**
+     * The reserve for changes and deletions of young streams, and for retention. The rest lets a compaction copy one
+     * file.
+     */
     public static final long CHANGE_BYTES = 32L << 20;
-    /** Left by a compaction. */
+    /** The reserve for a compaction. */
     public static final long COMPACTION_BYTES = 8L << 20;
-    /** Left by the index of the shared queue, for which a compaction waits, and by a repair of that queue. */
+    /** The reserve for the index of the shared queue, for which a compaction waits, and for a repair of that queue. */
     public static final long LAST_BYTES = 4L << 20;
 
     private DiskReserve() {}

@@ -33,7 +33,7 @@ record IdFile(String id, int format) {
     }
 
     /**
-     * Null if there is no file.
+     * Reads the file; null if there is none.
      *
      * @throws IOException also if the directory has a format that this version doesn't read
      */

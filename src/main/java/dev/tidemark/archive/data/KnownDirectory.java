@@ -13,9 +13,9 @@ import java.nio.file.attribute.FileTime;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A directory that must stay the one that this process saw first. Another disk, a copy or the empty directory of an unmounted disk may take
- * its path. Device and inode tell them apart. Only this process remembers these numbers, because device numbers change with restarts. The
- * folder of a stream must also have that stream's record. Any thread.
+ * Verifies that a directory is still the one that this process saw first. Another disk, a copy or the empty mount point
+ * of an unmounted disk may take its path. Device and inode distinguish them. These numbers aren't stored, because
+ * device numbers change with restarts. The folder of a stream must also have that stream's record. Any thread.
  */
 public final class KnownDirectory {
     private final Path path;
@@ -37,8 +37,8 @@ public final class KnownDirectory {
     }
 
     /**
-     * Makes sure that the directory is still the same one. Costs one call to the file system as long as nothing comes to a stream's folder or
-     * leaves it.
+     * Verifies that the directory is still the same one. Costs one call to the file system, unless files were added to
+     * a stream's folder or removed from it.
      *
      * @throws ArchiveException if the directory is missing, another one, or not this stream's
      */

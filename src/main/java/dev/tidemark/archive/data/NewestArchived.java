@@ -14,7 +14,7 @@ import org.slf4j.LoggerFactory;
 /**
  * The newest event of all archives, in the file {@value #FILE} beside them. The archives may lie on a disk of their own. If the rest of the
  * data directory comes back older than the archives, this file proves that at once, for all streams. Each fold writes the file without
- * forcing it, so after a power loss it may be some seconds old. Any thread.
+ * an fsync, so after a power loss it may be some seconds old. Any thread.
  *
  * <pre>
  *   number of the event id (8 bytes)      its complement (8)
@@ -58,7 +58,7 @@ public final class NewestArchived {
         return Position.ZERO;
     }
 
-    /** Notes that an event is archived and forced. If that can't be written down, the next fold tries again. */
+    /** Records that an event is archived and fsynced. If the file can't be written, the next fold tries again. */
     public synchronized void reached(Position event) {
         if (!event.isAfter(newest) || !EventId.fits(event)) {
             return;

@@ -90,7 +90,10 @@ final class PrivateFiles {
         return (int) Files.getAttribute(path, "unix:mode");
     }
 
-    /** Closes a directory after its content: if the process is killed before, the next start does all of it again. */
+    /**
+     * Restricts a directory after its content, so that the next start repeats all of it if the process is killed
+     * meanwhile.
+     */
     private static void closeTree(Path path) throws IOException {
         if (Files.isSymbolicLink(path)) {
             return;

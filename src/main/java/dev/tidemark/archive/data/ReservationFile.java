@@ -18,7 +18,11 @@ import java.util.function.LongSupplier;
 import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
-/** The data directory's forced reservation of ids. All calls block; one thread at a time. */
+/**
+ * The file with a data directory's reservation of ids: a time below which ids may have been assigned. A restart
+ * continues above it, so no id is assigned twice. The file also records how the server stopped. All calls block; one
+ * thread at a time.
+ */
 public final class ReservationFile {
     /** Stands for the run id of a Redis whose loss would have lost nothing, because a replica had the same. */
     public static final String REPLICATED = "replicated";
@@ -45,16 +49,19 @@ public final class ReservationFile {
     }
 
     /**
-     * Ids that may have been handed out, and how the server stopped.
+     * The ids that may have been assigned, and how the server stopped.
      *
-     * @param highMs H: ids whose milliseconds (Unix) are below this may have been handed out
+     * @param highMs the reservation limit: ids whose Unix milliseconds are below this may have been assigned
      * @param clean true if the server stopped cleanly afterwards
      * @param redisRunId run id of the Redis that held the entries, if known
-     * @param stoppedMs time that no stream's clock had passed at a clean stop; for a running process, the time where its ids began
-     * @param lostBelowMs Redis may have lost the newest entries that were acknowledged before this time, Unix ms, and nothing there tells;
-     *     0 if that never happened
-     * @param lossMark differs for each start that has suspected such a loss; 0 if none has, or if an older version wrote last
-     * @param frontiers positions up to which order was final at a clean stop, for streams where {@code stoppedMs} doesn't tell
+     * @param stoppedMs time that no stream's clock had passed at a clean stop; for a running process, the time at which
+     *     its ids began
+     * @param lostBelowMs Redis may have lost, without a trace, the newest entries that were acknowledged before this
+     *     time, in Unix milliseconds; 0 if that never happened
+     * @param lossMark differs for each start that has suspected such a loss; 0 if none has, or if an older version
+     *     wrote last
+     * @param frontiers positions up to which order was final at a clean stop, for streams where {@code stoppedMs} isn't
+     *     enough
      */
     public record Reservation(
             long highMs,
@@ -68,7 +75,7 @@ public final class ReservationFile {
             frontiers = Map.copyOf(frontiers);
         }
 
-        /** True if what was acknowledged last may be missing in a Redis that was started under this run id. */
+        /** True if the newest acknowledged entries may be missing in the Redis with this run id. */
         public boolean doubts(String runId) {
             return !runId.equals(redisRunId) && !REPLICATED.equals(redisRunId);
         }
@@ -140,8 +147,8 @@ public final class ReservationFile {
     }
 
     /**
-     * Takes the reservation over that another data directory had, unless the text is empty. Nothing is forced from now on, because the next
-     * server gets the text in the same way.
+     * Adopts the reservation of another data directory, unless the text is empty. No write is fsynced from now on,
+     * because the next server gets the text in the same way.
      */
     public synchronized void restore(String text) {
         forced = false;
@@ -155,7 +162,10 @@ public final class ReservationFile {
         }
     }
 
-    /** Takes the reservation of a server that stopped in order, and whose whole archive this directory has. Forced. */
+    /**
+     * Adopts the reservation of a server that stopped cleanly, and whose whole archive this directory has. Fsyncs the
+     * file.
+     */
     public synchronized void inherit(String text) {
         try {
             Disk.replace(file, text, true);
@@ -164,17 +174,23 @@ public final class ReservationFile {
         }
     }
 
-    /** The highest H that was ever read or written; 0 if the file is of a version that didn't know {@link AcknowledgedFile}. */
+    /**
+     * The highest reservation limit that was ever read or written; 0 if the file is of a version that didn't know
+     * {@link AcknowledgedFile}.
+     */
     public synchronized long highestMs() {
         return highestMs;
     }
 
-    /** The time that the writer believed, as last read or written; 0 if unknown. Older versions drop it. Doesn't block; any thread. */
+    /**
+     * The writer's clock time, as last read or written; 0 if unknown. Older versions drop it. Doesn't block; any
+     * thread.
+     */
     public long lastRunMs() {
         return lastRunMs;
     }
 
-    /** Lets each reservation from now on have the time that its writer believes. */
+    /** Sets the clock whose time is stored with each later reservation. */
     public void noteRunsAt(LongSupplier believedMs) {
         runsAtMs = believedMs;
     }
@@ -245,7 +261,7 @@ public final class ReservationFile {
         write(reservation, before -> Progress.NONE);
     }
 
-    /** The same with the progress that follows the present one. */
+    /** Replaces the reservation, and stores the progress that {@code advance} derives from the present one. */
     public synchronized void write(Reservation reservation, UnaryOperator<Progress> advance) {
         Progress next = advance.apply(progress);
         highestMs = Math.max(highestMs, reservation.highMs());

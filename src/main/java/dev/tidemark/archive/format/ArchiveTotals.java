@@ -12,28 +12,28 @@ import java.util.function.ToLongFunction;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Totals of everything that was ever archived, up to a place in the files. They move on with each excerpt: by the appending thread, or while
- * an archive is read. Waypoints carry them from file to file.
+ * Running totals of everything that was ever archived, up to one point in the files. Mutable: the appending thread or a
+ * reader updates its own object with each excerpt. Waypoints store the totals, and so carry them from file to file.
  */
 public final class ArchiveTotals {
     /** File of the last excerpt, or {@link RollFiles#NONE}. */
     public int cycle = RollFiles.NONE;
     /** Number of excerpts in that file. */
     public long count;
-    /** The place in the file where the last excerpt ends. */
+    /** The offset in that file at which the last excerpt ends. */
     public long end;
     /** Id of the last event. */
     public Position last = Position.ZERO;
     /** Number of events. */
     public long events;
-    /** Bytes of the files before that one. */
+    /** Bytes of all earlier files. */
     public long earlierBytes;
-    /** Cycle of the file before that one, or {@link RollFiles#NONE}. */
+    /** Cycle of the previous file, or {@link RollFiles#NONE}. */
     public int fileBefore = RollFiles.NONE;
     /** Distance from the last waypoint, see {@link Excerpt#span}. */
     public long sinceWaypoint;
 
-    /** The part of the archive that the requests of producers are known from. */
+    /** The range of the archive that must be read to restore the requests of producers. */
     public final ProducerBounds producers = new ProducerBounds();
 
     private final Map<Integer, Counter> stripes = new TreeMap<>();

@@ -12,7 +12,10 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 
-/** Maps each excerpt to one excerpt, in which the erased events are blanks. So all numbers and totals stay. One thread. */
+/**
+ * Replaces the erased events in excerpts with blanks. Each excerpt maps to exactly one excerpt, so all numbers and
+ * totals stay valid. One thread.
+ */
 public final class Blanking {
     private final Erasure erasure;
     private final ExcerptCodec codec = new ExcerptCodec();
@@ -29,7 +32,10 @@ public final class Blanking {
                         && !ReservedType.isErased(part.event().type()));
     }
 
-    /** The excerpt itself, or a new one that was compared with it. */
+    /**
+     * Returns the excerpt with blanks, after checking it against the original. Returns the original if nothing in it
+     * needs to change.
+     */
     public Excerpt of(Excerpt original) {
         if (!changes(original)) {
             return original;
@@ -55,7 +61,7 @@ public final class Blanking {
         }
     }
 
-    /** The same for a row of whole excerpts. */
+    /** Blanks the erased events in concatenated excerpts. */
     public static byte[] of(byte[] excerpts, Erasure erasure) {
         if (erasure.isEmpty()) {
             return excerpts;
@@ -71,7 +77,11 @@ public final class Blanking {
         return all.toByteArray();
     }
 
-    /** @throws ArchiveException unless the copy has blanks for the erased events, and everything else as the original has it */
+    /**
+     * Verifies a blanked copy.
+     *
+     * @throws ArchiveException unless the copy has blanks for the erased events, and equals the original otherwise
+     */
     public void compare(Excerpt original, Excerpt copy) {
         boolean isSame = changes(original)
                 ? parts(original, erasure).equals(parts(copy, Erasure.NONE))

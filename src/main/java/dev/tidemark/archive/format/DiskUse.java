@@ -1,8 +1,8 @@
 package dev.tidemark.archive.format;
 
 /**
- * The disk that archives take, computed from the places at which their files end. Roll files are sparse, and Java can't ask for a file's
- * allocated blocks. With blocks of 4 KiB, the result is right within 2 KiB a file.
+ * Estimates the disk space of archives from the offsets at which their files end. Roll files are sparse, and Java can't
+ * ask for a file's allocated blocks. With blocks of 4 KiB, the result is right within 2 KiB a file.
  */
 public final class DiskUse {
     /** A file's index leaves 56 KiB unallocated. After the last excerpt, 8 KiB are allocated in advance, and half a block on average. */
@@ -13,12 +13,16 @@ public final class DiskUse {
 
     private DiskUse() {}
 
-    /** @param ends the sum of the places at which the files end */
+    /**
+     * The disk space of some roll files.
+     *
+     * @param ends the sum of the offsets at which the files end
+     */
     public static long ofFiles(long ends, int files) {
         return Math.max(0, ends - files * UNALLOCATED_BYTES);
     }
 
-    /** The same with the folder that holds the files; 0 without files. */
+    /** The disk space of some roll files and of their folder; 0 without files. */
     public static long ofFolder(long ends, int files) {
         return files == 0 ? 0 : ofFiles(ends, files) + FOLDER_BYTES;
     }

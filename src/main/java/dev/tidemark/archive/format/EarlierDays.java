@@ -1,8 +1,8 @@
 package dev.tidemark.archive.format;
 
 /**
- * Finds the part of a long file that a power loss can't have torn. Each day begins with a force, so a readable event proves that all earlier
- * days were forced. One thread.
+ * Finds the part of a long file that a power loss can't have torn. Each day begins with an fsync, so a readable event
+ * shows that all earlier days were fsynced. One thread.
  */
 public final class EarlierDays {
     private final RollRule rule;
@@ -19,7 +19,7 @@ public final class EarlierDays {
         day = cycle;
     }
 
-    /** Takes the good excerpts of the file in order, from any place on. */
+    /** Adds the next readable excerpt of the file. The first one may lie anywhere. */
     public void take(Excerpt excerpt, long number) {
         if (excerpt.hasEvents() && rule.isLong(day, excerpt.firstKey())) {
             forced = afterLast;
@@ -28,7 +28,7 @@ public final class EarlierDays {
         afterLast = number + 1;
     }
 
-    /** Number of excerpts that were forced at least. */
+    /** Number of excerpts that are known to be fsynced. */
     public long forced() {
         return forced;
     }

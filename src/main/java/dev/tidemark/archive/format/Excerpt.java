@@ -33,7 +33,10 @@ import java.util.function.Predicate;
 import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
 
-/** One excerpt as it was read, in the form that {@link ExcerptCodec} draws. The next read fills the same object again. Not thread-safe. */
+/**
+ * A reusable buffer with one excerpt, and accessors for its fields. {@link ExcerptCodec} draws the layout. The next
+ * read overwrites the content. Not thread-safe.
+ */
 public final class Excerpt {
     private final CRC32C crc = new CRC32C();
     private byte[] bytes = new byte[ExcerptCodec.BUFFER_AT_FIRST];
@@ -44,7 +47,7 @@ public final class Excerpt {
     /** The block that was inflated last. A page often ends inside a block, and the next page comes soon. */
     private WeakReference<BlockRows> inflated = new WeakReference<>(null);
 
-    /** Gives a buffer for an excerpt of {@code wanted} bytes, to be filled before {@link #check}. */
+    /** Returns a buffer for an excerpt of {@code wanted} bytes. Fill it, and then call {@link #check}. */
     public byte[] room(int wanted) {
         if (bytes.length < wanted) {
             bytes = new byte[Math.max(wanted, bytes.length * 2)];
@@ -96,7 +99,10 @@ public final class Excerpt {
         return bytes[1];
     }
 
-    /** True for an event, and for a block of events. The methods about one event are for the parts of a block: see {@link #anyPart}. */
+    /**
+     * True for an event, and for a block of events. The accessors for a single event don't work on a block: use them on
+     * its parts, see {@link #anyPart}.
+     */
     public boolean hasEvents() {
         return kind() == ExcerptCodec.EVENT || block != null;
     }
@@ -106,7 +112,10 @@ public final class Excerpt {
         return block;
     }
 
-    /** Number of events in a block; 1 for any other kind. Distances in an archive are counted so, because that bounds their bytes. */
+    /**
+     * Number of events in a block; 1 for any other kind. Distances in an archive are counted in this unit, because that
+     * bounds their bytes.
+     */
     public int span() {
         return block == null ? 1 : block.count();
     }
@@ -116,7 +125,7 @@ public final class Excerpt {
         return block == null ? key() : block.first();
     }
 
-    /** Inflates a block that an excerpt gave. */
+    /** Decompresses a block of this reader. The last result is cached. */
     public BlockRows rows(Block of) {
         BlockRows rows = inflated.get();
         if (rows == null || !Arrays.equals(rows.block().bytes(), of.bytes())) {
@@ -126,7 +135,11 @@ public final class Excerpt {
         return rows;
     }
 
-    /** @throws ArchiveException if that fails although the CRCs are right, which no fault of a disk explains */
+    /**
+     * Decompresses a block.
+     *
+     * @throws ArchiveException if that fails although the CRCs are right, which no fault of a disk explains
+     */
     public static BlockRows inflate(Block block) {
         BlockRows rows = block.rows();
         if (rows == null) {
@@ -136,8 +149,8 @@ public final class Excerpt {
     }
 
     /**
-     * Looks for a part that is wanted. The parts of a block are its events, each as an excerpt of its own that is valid during the call. Any
-     * other excerpt is its only part.
+     * True if any part matches. The parts of a block are its events, each as its own excerpt that is valid during the
+     * call. Any other excerpt is its only part.
      */
     public boolean anyPart(Predicate<Excerpt> wanted) {
         if (block == null) {
@@ -157,7 +170,7 @@ public final class Excerpt {
         return false;
     }
 
-    /** Gives all parts to {@code taker}; see {@link #anyPart}. */
+    /** Passes all parts to {@code taker}; see {@link #anyPart}. */
     public void eachPart(Consumer<Excerpt> taker) {
         var unused = anyPart(part -> {
             taker.accept(part);
@@ -245,7 +258,7 @@ public final class Excerpt {
         return (int) longAt(bytes, HEAD_BYTES + 16);
     }
 
-    /** Cycle of a waypoint's own file; {@link RollFiles#NONE} in an old waypoint, which doesn't tell. */
+    /** Cycle of a waypoint's own file; {@link RollFiles#NONE} in an old waypoint, which doesn't store it. */
     public int cycle() {
         return isWaypoint() && has(ExcerptCodec.CYCLE) ? (int) longAt(bytes, length - 16) : RollFiles.NONE;
     }
@@ -255,7 +268,10 @@ public final class Excerpt {
         return isWaypoint() && has(ExcerptCodec.GENERATION) ? longAt(bytes, length - 8) : 0;
     }
 
-    /** Counts of each stripe before a waypoint. An old waypoint has only last ordinals, which are taken for granted. */
+    /**
+     * Counts of each stripe before a waypoint. An old waypoint has only the last ordinals, and all lower ones are
+     * assumed to be present.
+     */
     public Map<Integer, StripeCount> stripesBefore() {
         int stripes = intAt(bytes, ExcerptCodec.WAYPOINT_BYTES - 4);
         int countsAt = ExcerptCodec.WAYPOINT_BYTES + 12 * stripes + ExcerptCodec.BOUNDS_BYTES;
@@ -321,7 +337,7 @@ public final class Excerpt {
         return has(ExcerptCodec.ENTRY) ? position(HEAD_BYTES + 8) : key();
     }
 
-    /** Ordinals of refused appends that an event carries. */
+    /** The ordinals of refused appends that this event marks as void. */
     public List<OrdinalRange> voidedOrdinals() {
         return has(ExcerptCodec.VOIDED) ? extras(extrasAt(typeAt())).voided() : List.of();
     }
@@ -331,7 +347,7 @@ public final class Excerpt {
         return has(ExcerptCodec.PRODUCER);
     }
 
-    /** The request that an event with a producer begins; null if the event wasn't minted here. */
+    /** The request that an event with a producer begins; null if the event's id wasn't assigned here. */
     @Nullable
     public StoredRequest storedRequest() {
         return StoredRequest.of(key(), entry(), extras(extrasAt(typeAt())));
@@ -362,7 +378,10 @@ public final class Excerpt {
                 payload());
     }
 
-    /** Takes the excerpt at a place in a row of them, and gives the place after it. */
+    /**
+     * Loads the excerpt at an offset of concatenated excerpts, and returns the offset after it. Throws if the excerpt
+     * is damaged.
+     */
     public int load(byte[] excerpts, int at) {
         int left = excerpts.length - at;
         int claimed = left < HEAD_BYTES ? 0 : Math.max(0, Math.min(left, intAt(excerpts, at + ExcerptCodec.LENGTH_AT)));
@@ -405,7 +424,7 @@ public final class Excerpt {
         return new Position(longAt(bytes, at), longAt(bytes, at + 8));
     }
 
-    // The parts of an event stand one behind the other; those that the flags don't announce take no room.
+    // The fields of an event follow each other. Those that the flags don't announce take no room.
 
     private int typeAt() {
         return HEAD_BYTES + 8 + (has(ExcerptCodec.ENTRY) ? 16 : 0) + (has(ExcerptCodec.TIME) ? 8 : 0);

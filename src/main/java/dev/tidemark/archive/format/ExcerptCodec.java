@@ -33,14 +33,14 @@ import org.jspecify.annotations.Nullable;
  *  |   1   |      |       |      | of 0-3, 8-| whole, i32 |   i32   |   i64   |   i64   |
  *  +-------+------+-------+------+-----------+------------+---------+---------+---------+
  *
- *  kind 1, event. The key is the event id. What flags don't announce is left out.
+ *  kind 1, event. The key is the event id. Fields that no flag announces are left out.
  *  32        40          56     64         +2+n    +2+n   +8     +8     +4         +16 each
  *  +---------+-----------+------+-----------+-------------+------+------+----------+---------+---------+
  *  | ordinal | entry id  | time | type      | producer id | epoch| seq  | count of | first,  | payload |
  *  |   i64   | 2 x i64   | i64  | u16, ASCII| u16, UTF-8  | i64  | i64  | voided   | last    | to the  |
  *  |         | [ENTRY]   |[TIME]| [TYPE]    |        [PRODUCER]         |  [VOIDED, i32]     | end     |
  *  +---------+-----------+------+-----------+---------------------------+--------------------+---------+
- *  With flag 64, REQUEST, a mark stands behind the producer's seq: {@link RequestBytes} draws it.
+ *  With flag 64, REQUEST, a mark follows the producer's seq: {@link RequestBytes} draws it.
  *  With flag 128, SEQUENCE, a text (u16, UTF-8) stands before the voided ordinals.
  *
  *  kind 2, missing ordinals. The key is the id of the event before it. Flag 1: lost (without it: void, never acknowledged).
@@ -51,7 +51,7 @@ import org.jspecify.annotations.Nullable;
  *  +---------+--------+------------------+--------------------+
  *
  *  kind 3, producer checkpoint: all requests of producers that are remembered at this place, so that nobody needs to search
- *  before it. A checkpoint comes in parts, one behind the other, and only counts if all parts are there. The key is the id of
+ *  before it. A checkpoint comes in parts, one after the other, and only counts if all parts are there. The key is the id of
  *  the event before it. The stripe is that of the requests ({@link RequestBytes}).
  *  32       36        40      44
  *  +--------+---------+-------+----------------------+
@@ -68,16 +68,16 @@ import org.jspecify.annotations.Nullable;
  *  | so far  | earlier | file before,|  i32  | i64, for each             |
  *  |   i64   | files   | i64, or -1  |       |                           |
  *  +---------+---------+-------------+-------+---------------------------+
- *  Behind them stand two keys, (ms, seq) each: the bounds of the part that the requests of producers are known from
+ *  After them come two keys, (ms, seq) each: the bounds of the part that the requests of producers are known from
  *  ({@link ProducerBounds}); zero if there is none. Then follow the counts of each stripe above, in the same order
  *  ({@link StripeCount}), i64 each: archived before there were counts, events, lost ordinals, voided ones. With flag 2, CYCLE,
- *  the waypoint's own cycle follows, i64, so that a file tells its name. With flag 1, GENERATION, the last 8 bytes are the
- *  number of the stream's generation, i64, so that a file tells to which stream it belongs.
+ *  the waypoint's own cycle follows, i64, so that a renamed file is noticed. With flag 1, GENERATION, the last 8 bytes are the
+ *  number of the stream's generation, i64, so that another stream's file is noticed.
  *  With flag 4, HOLE, the waypoint stands in a copy for excerpts that couldn't be read. Its key is the end of that gap, and its
  *  totals lack their events.
  *
  *  kind 5, block: some events with rising ids, as a {@link Block} from byte 32 on. The key is the id of the last one, and the
- *  stripe that of the first. Its version is 2, so a reader that doesn't know blocks tells a gap.
+ *  stripe that of the first. Its version is 2, so a reader that doesn't know blocks reports a gap.
  * </pre>
  *
  * Readers skip kinds that they don't know. An excerpt of another version counts as damaged.
@@ -200,7 +200,7 @@ public final class ExcerptCodec {
                 event.id().seq());
     }
 
-    /** Writes all that stands before an event's payload; returns the flags that announce it. */
+    /** Writes the fields before an event's payload; returns the flags that announce them. */
     private int describe(
             Position id, Position entry, long ordinal, long time, String type, @Nullable EventExtras extras) {
         int flags = 0;
@@ -227,7 +227,7 @@ public final class ExcerptCodec {
         finish(BLOCK, 0, block.stripe(), block.last().ms(), block.last().seq());
     }
 
-    /** Writes what only few events have; returns the flags that announce it. */
+    /** Writes the rare fields of an event; returns the flags that announce them. */
     private int put(EventExtras extras) {
         int flags = 0;
         Producer producer = extras.producer();
@@ -340,7 +340,7 @@ public final class ExcerptCodec {
         to.putShort((short) text.length).put(text);
     }
 
-    /** Gives a whole excerpt another stripe. */
+    /** Changes the stripe of an encoded excerpt, and updates its CRC. */
     public static void moveTo(int stripe, byte[] excerpt) {
         I32.set(excerpt, STRIPE_AT, stripe);
         I32.set(excerpt, CRC_AT, crc(new CRC32C(), excerpt, excerpt.length));

@@ -3,9 +3,10 @@ package dev.tidemark.archive.format;
 import dev.tidemark.event.id.Position;
 
 /**
- * The part of an archive that the requests of producers are known from. It begins with the last checkpoint, or with the first event that
- * has a producer if there is no checkpoint. It ends with the last such event. The bounds move on as excerpts come. Both are
- * {@link Position#ZERO} in streams that never had a producer, which therefore cost nothing.
+ * The range of an archive that must be read to restore the requests of producers. It begins with the last checkpoint,
+ * or with the first event that has a producer if there is no checkpoint. It ends with the last such event. The bounds
+ * advance as excerpts are counted. Both are {@link Position#ZERO} in a stream that never had a producer, so such a
+ * stream reads nothing.
  */
 public final class ProducerBounds {
     private Position from = Position.ZERO;
@@ -29,13 +30,13 @@ public final class ProducerBounds {
         parts = 0;
     }
 
-    /** Takes an event with a producer. */
+    /** Extends the range to an event with a producer. */
     public void event(Position id) {
         from = from.equals(Position.ZERO) ? id : from;
         through = id;
     }
 
-    /** Takes a part of a checkpoint. After the last part, nothing before the checkpoint is needed. */
+    /** Counts a part of a checkpoint. After the last part, nothing before the checkpoint is needed. */
     public void part(int number, int of, Position key) {
         parts = number == 0 ? 1 : number == parts ? parts + 1 : 0;
         if (parts == of) {

@@ -9,9 +9,12 @@ import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
-/** Cuts the requests that are remembered at one place of an archive into excerpts of a moderate size, and joins them again. */
+/**
+ * Splits a checkpoint into excerpts of moderate size, and joins them again. A checkpoint holds all requests of
+ * producers that are remembered at one point of an archive.
+ */
 public final class ProducerCheckpoint {
-    /** Size that ends a part, behind the request that reaches it. */
+    /** A part ends with the request that reaches this size. */
     static final int PART_BYTES = 32 << 10;
 
     private ProducerCheckpoint() {}
@@ -59,7 +62,7 @@ public final class ProducerCheckpoint {
         }
     }
 
-    /** The requests of one stripe as bytes, for a place outside the archive. */
+    /** Encodes the requests of one stripe, to be stored outside the archive. */
     public static byte[] encode(List<StoredRequest> requests) {
         ByteBuffer to = ByteBuffer.allocate(
                         requests.stream().mapToInt(RequestBytes::bytesMax).sum())
@@ -85,7 +88,7 @@ public final class ProducerCheckpoint {
     public static final class Join {
         private final List<Part> parts = new ArrayList<>();
 
-        /** Adds a part; gives all parts once the last one is there, null before. */
+        /** Adds a part. Returns all parts once the last one is there, and null before. */
         @Nullable
         public List<Part> add(Part part) {
             if (part.number != parts.size()) {

@@ -12,10 +12,10 @@ import java.util.HexFormat;
 import java.util.List;
 
 /**
- * The start of a roll file as the queue library writes it, with the file's index, read without the library. A file with another start must
- * be kept from the library. For a file that seems unfinished, the library waits. Because of a damaged one, it opens nothing or puts an empty
- * file in its place. The index has the place of every 256th excerpt, or of every 16th in a file that was made for
- * blocks.
+ * Reads a roll file's header and index without the queue library. A file with a bad header must be kept from the
+ * library: it waits for a file that seems unfinished, and with a damaged one it fails, or replaces the file with an
+ * empty one. The index has the offset of every 256th excerpt, or of every 16th in a file that was made for blocks. The
+ * code calls such an offset a <i>place</i>.
  *
  * <pre>
  *   0x40 position of the last excerpt     0xf0 first level: positions of pages, 8 bytes each
@@ -27,29 +27,32 @@ public final class RollFileHeader {
     public enum Verdict {
         /** The start is as this version of the library writes it. */
         GOOD,
-        /** The start is perhaps of another version: the file must be tried alone. */
+        /** The header may be of another version, so the file must be opened alone as a trial. */
         UNKNOWN,
         /** The file was never finished, or is no roll file at all. */
         BAD
     }
 
-    /** Number of excerpts from one place in the index to the next. */
+    /** Number of excerpts from one index entry to the next. */
     public static final int SPACING = 256;
-    /** The same in a file for blocks. A read walks from such a place on, and damage between two places can hide all up to the next. */
+    /**
+     * The spacing in a file for blocks. A read scans from an index entry on, so damage can hide all excerpts up to the
+     * next entry.
+     */
     public static final int SPACING_OF_BLOCKS = 16;
 
     private static final int PLACES = 4 << 10;
     /** Greatest number of pages. */
     private static final int PAGES_MAX = 4 << 10;
 
-    /** Number of places in a full index. The library takes no excerpt beyond them. */
+    /** Number of entries in a full index. The library accepts no excerpt beyond them. */
     public static final long PLACES_MAX = (long) PAGES_MAX * PLACES;
 
     private static final int PAGES_AT = 0xf0;
     /** No excerpt begins below this position: the first level of the index and its first page come before. */
     private static final int EXCERPTS_FROM = PAGES_AT + 8 * PAGES_MAX + 8 * PLACES;
 
-    /** The place of the first excerpt. */
+    /** The offset of the first excerpt. */
     public static final int FIRST_EXCERPT_AT = EXCERPTS_FROM + 32;
 
     private static final int PAGE_NAME_BYTES = 4 + 7 + 1;
@@ -107,7 +110,7 @@ public final class RollFileHeader {
         spacing = forBlocks ? SPACING_OF_BLOCKS : SPACING;
     }
 
-    /** Number of excerpts from one place in this file's index to the next. */
+    /** Number of excerpts from one entry of this file's index to the next. */
     public int spacing() {
         return spacing;
     }
@@ -134,9 +137,9 @@ public final class RollFileHeader {
     }
 
     /**
-     * The bytes before the first excerpt, as the library writes them in a file for blocks.
+     * Builds the bytes before the first excerpt, as the library writes them in a file for blocks.
      *
-     * @param excerpts the place of each excerpt; not empty, and no more than one page of the index takes
+     * @param excerpts the offset of each excerpt; not empty, and no more than one page of the index covers
      */
     public static ByteBuffer image(List<Integer> excerpts) {
         int last = excerpts.size() - 1;
@@ -220,13 +223,15 @@ public final class RollFileHeader {
         return address >= 0 && address < size;
     }
 
-    /** The place of the last excerpt; 0 if the header's can't be true. */
+    /** The offset of the last excerpt; 0 if the header's value lies outside the file. */
     public long lastPlace() {
         long last = start.limit() >= WRITE_POSITION_AT + 8 ? start.getLong(WRITE_POSITION_AT) : 0;
         return isInside(last) ? last : 0;
     }
 
-    /** True if header and index have an excerpt as the file's last one, and the library can go on with that index. */
+    /**
+     * True if header and index name this excerpt as the file's last one, and the library can append with that index.
+     */
     public boolean endsWith(long number, long place) throws IOException {
         long indexed = number - number % spacing;
         return lastPlace() == place
@@ -250,7 +255,7 @@ public final class RollFileHeader {
                 .equals(wanted.put(head).putLong(PLACES).putLong(count).flip());
     }
 
-    /** True if a page of the index stands there. */
+    /** True if a page of the index begins at this offset. */
     public boolean isPage(long at) {
         for (long address : pages) {
             if (address == at && at != 0) {
@@ -260,7 +265,7 @@ public final class RollFileHeader {
         return false;
     }
 
-    /** The place of an excerpt whose number is a multiple of {@link #spacing}; 0 if that isn't known. */
+    /** The offset of an excerpt whose number is a multiple of {@link #spacing}; 0 if the index lacks it. */
     public long place(long number) throws IOException {
         long slot = number / spacing;
         int at = (int) (slot % PLACES) * 8;
@@ -269,7 +274,7 @@ public final class RollFileHeader {
         return isInside(place) ? place : 0;
     }
 
-    /** The number of the last excerpt whose place is known, a multiple of {@link #spacing}; 0 if there is none. */
+    /** The number of the last excerpt in the index, a multiple of {@link #spacing}; 0 if there is none. */
     public long lastKnown() throws IOException {
         for (int page = pages.length - 1; page >= 0; page--) {
             ByteBuffer ofPage = places(page);
@@ -283,7 +288,7 @@ public final class RollFileHeader {
         return 0;
     }
 
-    /** The places in a page; empty if there is no such page. */
+    /** The offsets in an index page; empty if there is no such page. */
     private ByteBuffer places(int page) throws IOException {
         if (pages[page] == 0 || !isInside(pages[page])) {
             return NO_PLACES;

@@ -4,9 +4,9 @@ import dev.tidemark.event.id.Generation;
 import dev.tidemark.event.id.Position;
 
 /**
- * Decides which roll file takes an event. In managed streams, ids begin with the time, and a file has the ids of its day or hour, or a long file those of later days too. Ids of
- * adopted streams may be counters or lie in the year 2099, so the time of the fold decides there. In both, ids rise through all files, and
- * each file begins with the last id before it.
+ * Decides which roll file an event goes to. Usually ids begin with the time, and a file has the ids of its day or hour.
+ * A long file has those of later days too. Ids of adopted streams may be counters or lie in the year 2099, so the time
+ * of the fold decides there. Either way, ids rise through all files, and each file begins with the last id before it.
  *
  * @param idsTellTime true if the id decides, false if the time of the fold does
  */
@@ -25,12 +25,12 @@ public record RollRule(RollFiles files, boolean idsTellTime) {
         return idsTellTime && files == RollFiles.DAILY;
     }
 
-    /** True if the file of a cycle is long when it has an event. */
+    /** True if an event in the file of this cycle makes that a long file, because the event is of a later day. */
     public boolean isLong(int cycle, Position event) {
         return allowsLongFiles() && event.isAfter(last(cycle));
     }
 
-    /** The cycle of the last day or hour in the file of a cycle, which ends with an event. */
+    /** The cycle of the last day or hour that a file covers, given the file's cycle and its last event. */
     public int lastCycleOf(int cycle, Position last) {
         return isLong(cycle, last) ? files.cycleOf(last) : cycle;
     }

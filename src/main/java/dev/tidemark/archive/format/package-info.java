@@ -1,4 +1,7 @@
-/** The format of roll files and of what stands in them. */
+/**
+ * The stored form of an archive: excerpts, the totals that waypoints carry, and the names and headers of roll files.
+ * {@code ExcerptCodec} draws each kind of excerpt.
+ */
 @NullMarked
 @CheckReturnValue
 package dev.tidemark.archive.format;

@@ -16,7 +16,7 @@ import java.util.List;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** The folder of one stream's incarnation and the roll files in it. All calls block. */
+/** The folder of one generation of a stream: lists, checks, replaces and removes its roll files. All calls block. */
 public final class ArchiveFolder {
     public static final String DAMAGED = ".damaged";
 
@@ -27,7 +27,7 @@ public final class ArchiveFolder {
 
     private static final Logger LOG = LoggerFactory.getLogger(ArchiveFolder.class);
 
-    /** Directory in which a file is tried alone. */
+    /** Directory in which a doubtful file is opened alone, as a trial. */
     private static final String TRIAL = "trial.tmp";
 
     private final Path path;
@@ -71,7 +71,7 @@ public final class ArchiveFolder {
         return rule;
     }
 
-    /** The id of the event at a position, for people. */
+    /** The id of the event at a position, for messages. */
     public String idText(Position position) {
         return position.equals(Position.ZERO) ? "nothing" : generation.idText(position);
     }
@@ -101,8 +101,9 @@ public final class ArchiveFolder {
     }
 
     /**
-     * Moves away files that would stop the queue library, make it wait, or make it throw good files away. These are roll files that were
-     * never finished or have a wrong start, and foreign files with a roll file's suffix. A long file is repaired instead.
+     * Renames files that would stop the queue library, make it wait, or make it discard good files. These are roll
+     * files that were never finished or have a bad header, and foreign files with a roll file's suffix. A long file is
+     * repaired instead.
      */
     public void tidy(int blockBytes) throws IOException {
         // A killed trial leaves a second name of a file, under which erased and pruned events would stay.
@@ -173,7 +174,7 @@ public final class ArchiveFolder {
         }
     }
 
-    /** Tells whether the queue library can read a file, tried in a directory of its own under a second name. */
+    /** True if the queue library can read a file. The trial uses a link to the file in a separate directory. */
     private boolean opensAlone(Path file, int blockBytes) throws IOException {
         Path directory = path.resolve(TRIAL);
         Disk.deleteTree(directory);
@@ -199,7 +200,7 @@ public final class ArchiveFolder {
         }
     }
 
-    /** Renames a file so that the queue library doesn't see it, and forces the directory. */
+    /** Renames a file so that the queue library doesn't see it, and fsyncs the directory. */
     public void moveAside(Path file, String suffix) throws IOException {
         Path aside = freeName(file, suffix);
         removals.remove(() -> Files.move(file, aside));
@@ -211,7 +212,7 @@ public final class ArchiveFolder {
         }
     }
 
-    /** Lets another file take the place of a roll file. */
+    /** Replaces a roll file with another file, atomically. */
     public void replace(int cycle, Path other) throws IOException {
         removals.remove(() ->
                 Files.move(other, file(cycle), StandardCopyOption.ATOMIC_MOVE, StandardCopyOption.REPLACE_EXISTING));
@@ -231,7 +232,11 @@ public final class ArchiveFolder {
         return endedBelow;
     }
 
-    /** @param cycle {@link RollFiles#NONE} after files were replaced */
+    /**
+     * Records the cycle below which all files have the library's end mark.
+     *
+     * @param cycle {@link RollFiles#NONE} after files were replaced
+     */
     public void endedBelow(int cycle) {
         endedBelow = cycle;
     }

@@ -1,11 +1,11 @@
 package dev.tidemark.archive.queue;
 
-/** Reads excerpts that stand one behind the other in memory, as if they were a roll file of any cycle. */
+/** Reads concatenated excerpts in memory, as if they were a roll file of any cycle. */
 public final class BytesReader extends ExcerptReader {
     private final byte[] bytes;
     private final int[] ends;
 
-    /** @param ends the place at which each excerpt ends */
+    /** @param ends the offset at which each excerpt ends */
     public BytesReader(byte[] bytes, int[] ends) {
         this.bytes = bytes;
         this.ends = ends;

@@ -1,7 +1,7 @@
 package dev.tidemark.archive.queue;
 
 /**
- * The place of an excerpt.
+ * The address of an excerpt in an archive.
  *
  * @param cycle its roll file
  * @param index its number in the file, from 0

@@ -7,8 +7,9 @@ import java.util.Arrays;
 import java.util.function.Predicate;
 
 /**
- * Reads excerpts by file and number; reading on is cheap. The reader never leaves a file by itself. Damage is an answer, an error of the
- * system is an {@link ArchiveException}. One thread at a time.
+ * Reads excerpts by file and number. Sequential reads are cheap. The reader never moves to another file by itself.
+ * Damage is returned as a {@link Found}, while an error of the system throws an {@link ArchiveException}. One thread at
+ * a time.
  */
 public abstract class ExcerptReader {
     /** Results of a read. */
@@ -44,19 +45,19 @@ public abstract class ExcerptReader {
         return number;
     }
 
-    /** True if {@link #find} has passed over something unreadable since the last call. */
+    /** True if {@link #find} has skipped something unreadable since the last call. */
     public boolean takeHole() {
         boolean passed = passedHole;
         passedHole = false;
         return passed;
     }
 
-    /** The place in its file where that excerpt begins. */
+    /** The file offset at which the last excerpt read begins. */
     public long start() {
         return start;
     }
 
-    /** The place in its file where that excerpt ends. */
+    /** The file offset at which the last excerpt read ends. */
     public long end() {
         return end;
     }
@@ -64,12 +65,15 @@ public abstract class ExcerptReader {
     /** Reads an excerpt. */
     public abstract Found read(int cycle, long number);
 
-    /** The next good place behind {@code number} that the file's index leads to; -1 if there is none below {@code count}. */
+    /**
+     * Crosses a hole with the file's index. Returns the number of a readable excerpt after {@code number}; -1 if none
+     * is found below {@code count}.
+     */
     public long jump(int cycle, long number, long count) {
         long step = INDEX_SPACING;
         long at = (number / INDEX_SPACING + 1) * INDEX_SPACING;
-        // A file for blocks has places in between. In another file, these are found only if the damage isn't in the
-        // way.
+        // A file for blocks has index entries in between. In other files, these excerpts are found only if the damage
+        // isn't in the way.
         int fine = RollFileHeader.SPACING_OF_BLOCKS;
         for (long near = (number / fine + 1) * fine; near < Math.min(at, count); near += fine) {
             long good = goodFrom(cycle, near, Math.min(near + fine, count));
@@ -88,7 +92,10 @@ public abstract class ExcerptReader {
         return -1;
     }
 
-    /** The first good place from {@code start} on, passing damaged excerpts, whose lengths still lead on; -1 if there is none below {@code end}. */
+    /**
+     * The number of the first readable excerpt from {@code start} on; -1 if there is none below {@code end}. Skips
+     * damaged excerpts whose lengths are intact.
+     */
     private long goodFrom(int cycle, long start, long end) {
         for (long at = start; at < end; at++) {
             Found found = read(cycle, at);
@@ -100,7 +107,8 @@ public abstract class ExcerptReader {
     }
 
     /**
-     * Goes back from a place by a distance, as {@link Excerpt#span} counts it. Something unreadable counts as 1.
+     * Steps back from excerpt {@code end} by a distance, as {@link Excerpt#span} counts it. An unreadable excerpt
+     * counts as 1.
      *
      * @return the lowest number from which the excerpts below {@code end} span no more than that; 0 if the file is shorter
      */
@@ -127,9 +135,9 @@ public abstract class ExcerptReader {
     }
 
     /**
-     * Reads on in a file to the first excerpt that is wanted, and passes over unreadable ones.
+     * Reads forward in a file to the first excerpt that matches, and skips unreadable ones.
      *
-     * @return true if there is one from {@code start} on and below {@code count}; {@link #excerpt} gives it then
+     * @return true if there is one from {@code start} on and below {@code count}; {@link #excerpt} then returns it
      */
     public boolean find(int cycle, long start, long count, Predicate<Excerpt> wanted) {
         long at = start;

@@ -9,9 +9,10 @@ import java.util.concurrent.ConcurrentHashMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Facts about an archive's roll files, learned by reading them once as long as the files are open. The first waypoint of a file tells the
- * event before it, and the generation of its stream: another stream's file isn't read. Old waypoints have no generation. Such a file is
- * judged by its neighbours: it must continue the one before, or be continued by the next. Any thread.
+ * Caches facts about each roll file while an archive is open: the event before the file, its number of excerpts, and
+ * whether it belongs to this stream. A file's first waypoint has the stream's generation, and another stream's file
+ * isn't read. Old waypoints have no generation. Such a file is judged by its neighbours: it must continue the previous
+ * one, or be continued by the next. Any thread.
  */
 public final class FileHeads {
     private record Head(Position lastBefore, boolean isOwn) {}
@@ -24,7 +25,10 @@ public final class FileHeads {
         this.folder = folder;
     }
 
-    /** True if a file belongs to this stream, or may belong to it: one that isn't made yet, or whose damage shows by itself. */
+    /**
+     * False only if a file is known to belong to another stream. A file that doesn't exist yet passes, and so does one
+     * whose first waypoint is damaged.
+     */
     boolean isOwn(int cycle, RollFileReader reader) {
         Head head = head(cycle, reader);
         return head == null || head.isOwn;
@@ -75,7 +79,7 @@ public final class FileHeads {
         return before.isBefore(lastBefore);
     }
 
-    /** Id of the last event up to the end of a file; null if that can't be told. */
+    /** Id of the last event up to the end of a file; null if that can't be read. */
     private static @Nullable Position last(int cycle, RollFileReader reader) {
         long count = reader.count(cycle);
         return count > 0 && reader.readAny(cycle, count - 1) == Found.EXCERPT

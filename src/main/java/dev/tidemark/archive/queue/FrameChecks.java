@@ -16,9 +16,9 @@ import java.util.concurrent.ConcurrentHashMap;
  * before a reader relies on the file's index, and again where a read fails. Appends and reads at the file's end need none. Any thread.
  */
 final class FrameChecks {
-    /** The result of {@link #excerptsOfLong} for a file that is plainly not long. */
+    /** The result of {@link #excerptsOfLong} for a file that is clearly not long. */
     static final long NOT_LONG = 0;
-    /** The same if the header or the last excerpt is damaged. */
+    /** The result of {@link #excerptsOfLong} if the header or the last excerpt is damaged. */
     static final long UNCLEAR = Long.MAX_VALUE;
 
     private static final int GROUP = RollFileHeader.SPACING_OF_BLOCKS;
@@ -26,14 +26,14 @@ final class FrameChecks {
     private final ArchiveFolder folder;
     /** By cycle: a read below this number needs a repair first. 0 once that has run. */
     private final Map<Integer, Long> uncheckedBelow = new ConcurrentHashMap<>();
-    /** The groups of excerpts in which a failed read has had its repair. */
+    /** The groups of excerpts for which a failed read has already caused a repair. */
     private final Set<ExcerptAddress> tried = ConcurrentHashMap.newKeySet();
 
     FrameChecks(ArchiveFolder folder) {
         this.folder = folder;
     }
 
-    /** Comes before the library looks for an excerpt through the index. */
+    /** Repairs the file if that is due. Call this before the library seeks an excerpt through the index. */
     void beforeMove(int cycle, long number) {
         long unchecked = unchecked(cycle);
         if (unchecked == UNCLEAR || (number >= GROUP && number < unchecked - 2 * GROUP)) {
@@ -41,14 +41,14 @@ final class FrameChecks {
         }
     }
 
-    /** Comes before the library counts a file's excerpts. */
+    /** Repairs the file if that is due. Call this before the library counts a file's excerpts. */
     void beforeCount(int cycle) {
         if (unchecked(cycle) != NOT_LONG) {
             var unused = repair(cycle);
         }
     }
 
-    /** True if a read that has failed may succeed now. */
+    /** Tries a repair after a failed read. Returns true if the read may succeed now. */
     boolean afterFailure(int cycle, long number) {
         if (!folder.rule().allowsLongFiles()) {
             return false;

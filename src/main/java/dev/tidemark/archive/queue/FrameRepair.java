@@ -19,12 +19,13 @@ import java.util.Map;
 import java.util.TreeMap;
 
 /**
- * Repairs what the queue library needs to find the excerpts of a long file: the header, the index, and each excerpt's <b>frame</b>, the word
- * with its length. Damage there would hide good excerpts of many days.
+ * Repairs the structures that the queue library needs to find the excerpts of a long file: the header, the index, and
+ * each excerpt's <b>frame</b>, the word with its length. Damage there would hide good excerpts of many days.
  *
- * <p>All of that follows from the excerpts, which have their own length and CRC. So a scan finds the good ones, and the words that differ
- * are written in place. Good excerpts keep their places and numbers, and readers and the writer go on as before. Each lost excerpt gets a
- * frame too, and is then an ordinary damaged one. A repair that is cut short can be repeated. Blocks; nobody may append meanwhile.
+ * <p>All of these can be derived from the excerpts, which have their own length and CRC. So a scan finds the good
+ * excerpts, and the words that differ are overwritten in place. Good excerpts keep their offsets and numbers, so
+ * readers and the writer continue as before. Each lost excerpt gets a frame too, and is then an ordinary damaged one.
+ * An interrupted repair can be repeated. Blocks; nothing may be appended meanwhile.
  */
 public final class FrameRepair {
     /** Size of the filler that keeps the number of a lost excerpt. */
@@ -44,16 +45,16 @@ public final class FrameRepair {
     /** The start of the file, as far as it was needed. */
     private ByteBuffer bytes = ByteBuffer.allocate(0);
 
-    /** The numbers that header and index know, by place. */
+    /** The excerpt numbers that header and index know, by offset. */
     private final Map<Integer, Integer> indexed = new HashMap<>();
     /** Number of excerpts by the header; 0 if that is damaged. */
     private final long count;
-    /** No search goes beyond this place. */
+    /** No search goes beyond this offset. */
     private final int lastPlace;
 
-    /** The place of each excerpt so far, also of the lost ones. */
+    /** The offset of each excerpt so far, including the lost ones. */
     private final List<Integer> places = new ArrayList<>();
-    /** The words that must change, by place. */
+    /** The words that must change, by offset. */
     private final Map<Integer, Integer> changes = new TreeMap<>();
 
     private Position lastKey = Position.ZERO;
@@ -92,7 +93,7 @@ public final class FrameRepair {
         return !beyond.clear().equals(ByteBuffer.allocate(READ_BYTES));
     }
 
-    /** Finds the place of each excerpt. False if the file is larger than a long one can be. */
+    /** Finds the offset of each excerpt. False if the file is larger than a long one can be. */
     private boolean scan() throws IOException {
         int at = RollFileHeader.FIRST_EXCERPT_AT;
         for (int next = nextGood(at); next >= 0; next = nextGood(at)) {
@@ -114,8 +115,8 @@ public final class FrameRepair {
     }
 
     /**
-     * The place of the first good excerpt from {@code at} on; -1 if there is none. A payload may contain what looks like an excerpt, so
-     * only a damaged frame leads to a search.
+     * The offset of the first good excerpt from {@code at} on; -1 if there is none. A payload may contain bytes that
+     * look like an excerpt, so only a damaged frame leads to a search.
      */
     private int nextGood(int at) throws IOException {
         if (isGood(at)) {
@@ -133,7 +134,10 @@ public final class FrameRepair {
         return -1;
     }
 
-    /** True if an excerpt that may come next stands at a place, whatever its frame says. {@link #excerpt} then has it. */
+    /**
+     * True if a valid excerpt that may come next begins at an offset, whatever its frame says. {@link #excerpt} then
+     * has it.
+     */
     private boolean isGood(int place) throws IOException {
         int start = place + FRAME_BYTES;
         if (!has(start + ExcerptCodec.HEAD_BYTES)) {
@@ -163,7 +167,8 @@ public final class FrameRepair {
     }
 
     /**
-     * Frames a damaged part as so many excerpts, and as one at least. Its own frames stay if they fit.
+     * Writes frames that divide a damaged range into the given number of excerpts, at least one. Existing frames stay
+     * if they fit.
      *
      * @param excerpts 0 or less if the number isn't known
      */
@@ -204,7 +209,7 @@ public final class FrameRepair {
         }
     }
 
-    /** The place to which the frame at a place leads; -1 if that can't be. */
+    /** The offset to which the frame at {@code place} leads; -1 if its length is impossible. */
     private int framedEnd(int place) throws IOException {
         int length = has(place + FRAME_BYTES) ? bytes.getInt(place) : 0;
         return length > 0 && length <= size - place ? after(place, length) : -1;
@@ -214,7 +219,7 @@ public final class FrameRepair {
         return place + FRAME_BYTES + length + 3 & ~3;
     }
 
-    /** Reads the file up to a place. False if it ends before that. */
+    /** Loads the file up to an offset. False if the file ends before that. */
     private boolean has(int end) throws IOException {
         if (end > bytes.limit() && end <= size) {
             int wanted = Math.min(size, Math.max(2 * bytes.limit(), Math.max(end, lastPlace) + READ_BYTES));
@@ -237,7 +242,7 @@ public final class FrameRepair {
                 changes.put(at, header.getInt(at));
             }
         }
-        // No force: a repair that is lost is made again.
+        // No fsync is needed: a repair that is lost runs again.
         ByteBuffer word = ByteBuffer.allocate(Integer.BYTES).order(ByteOrder.LITTLE_ENDIAN);
         for (Map.Entry<Integer, Integer> change : changes.entrySet()) {
             file.write(word.clear().putInt(0, change.getValue()), change.getKey());

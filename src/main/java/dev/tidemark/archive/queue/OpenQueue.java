@@ -20,8 +20,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The open files of one archive. Every user keeps them open with {@link #retain}. They close when the owner has given them up and the last
- * user has released them. Any thread may borrow readers. Only one thread at a time may append, which the owner makes sure of.
+ * One archive's files, opened in the queue library, with a reference count. Every user keeps them open with {@link
+ * #retain}. They close when the owner and all users have released them. Any thread may borrow readers. The owner
+ * ensures that only one thread at a time appends.
  */
 public final class OpenQueue {
     /** Longest wait of an open queue for something that another process holds. No other process should be there. */
@@ -180,7 +181,7 @@ public final class OpenQueue {
         }
     }
 
-    /** Makes sure that the excerpt that {@link #write} wrote last is the last one of {@code end}. */
+    /** Throws unless the library has put the last written excerpt at the file and number that {@code end} expects. */
     public void checkPlace(ArchiveTotals end) {
         long index = appender().lastIndexAppended();
         if (index != queue.rollCycle().toIndex(end.cycle, end.count - 1)) {
@@ -204,7 +205,7 @@ public final class OpenQueue {
         return current;
     }
 
-    /** The space behind the last excerpt of a file that exists. */
+    /** The preallocation of the space after the last excerpt of an existing file. */
     public Preallocation space(int cycle) throws IOException {
         Preallocation current = space;
         if (current == null || !current.file().equals(folder.file(cycle))) {

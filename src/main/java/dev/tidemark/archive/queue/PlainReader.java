@@ -12,11 +12,12 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reads a few excerpts of an archive whose files aren't open, with plain reads. The queue library needs milliseconds to open an archive. This
- * reader judges no damage: at anything unexpected it throws {@link Unclear}, and the caller asks the library. One thread; must be closed.
+ * Reads a few excerpts with ordinary file reads, because the queue library needs milliseconds to open an archive. This
+ * reader handles no damage: at anything unexpected it throws {@link Unclear}, and the caller falls back to the library.
+ * One thread; must be closed.
  */
 public final class PlainReader extends ExcerptReader implements AutoCloseable {
-    /** The files aren't plainly good. */
+    /** Signals that the files have something unexpected, so the caller must use the queue library. */
     public static final class Unclear extends RuntimeException {
         private static final long serialVersionUID = 1L;
 
@@ -124,7 +125,10 @@ public final class PlainReader extends ExcerptReader implements AutoCloseable {
         }
     }
 
-    /** The place at which the newest file ends. Its last excerpt, its header and its index must all agree with the archive's end. */
+    /**
+     * The offset at which the newest file ends. Its last excerpt, its header and its index must all agree with the
+     * archive's end.
+     */
     public long provenEnd() {
         expect(read(newest.cycle, newest.count - 1) == Found.EXCERPT && excerpt.compareKey(newest.last) == 0);
         try {

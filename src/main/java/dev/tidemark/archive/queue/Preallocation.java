@@ -36,10 +36,10 @@ public final class Preallocation implements AutoCloseable {
     }
 
     /**
-     * Makes room for {@code bytes} behind the last excerpt.
+     * Allocates {@code bytes} after the last excerpt.
      *
-     * @param end place in the file where that excerpt ends
-     * @param indexPages number of index pages that may come along
+     * @param end the offset at which that excerpt ends
+     * @param indexPages number of index pages that the library may add meanwhile
      */
     public void reserve(long end, long bytes, int indexPages) throws IOException {
         long wanted = end + bytes + MARGIN + (long) indexPages * INDEX_BYTES;
@@ -61,7 +61,10 @@ public final class Preallocation implements AutoCloseable {
         zeroedTo = Math.max(zeroedTo, wanted);
     }
 
-    /** The first free place behind {@code end}. The library's index pages may follow the last excerpt, so they are skipped. */
+    /**
+     * The first free offset after {@code end}. The library's index pages may follow the last excerpt, so they are
+     * skipped.
+     */
     private long firstFree(long end) throws IOException {
         long at = align(end);
         while (true) {

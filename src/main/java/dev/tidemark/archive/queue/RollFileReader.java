@@ -63,7 +63,7 @@ public final class RollFileReader extends ExcerptReader {
         boolean moves = tailer != null && next != index;
         Found found = tryRead(cycle, index);
         if (found == Found.NOTHING && moves) {
-            // A used tailer walks to a near place from where it was, maybe into damage. A new one takes the file's
+            // A used tailer scans to a nearby excerpt from where it was, maybe into damage. A new one uses the file's
             // index.
             close();
             found = tryRead(cycle, index);
@@ -126,13 +126,16 @@ public final class RollFileReader extends ExcerptReader {
         }
     }
 
-    /** Number of excerpts that the file's index knows of; 0 if that can't be told. */
+    /** Number of excerpts according to the file's index; 0 if that can't be read. */
     public long count(int cycle) {
         frames.beforeCount(cycle);
         return Math.max(0, ask(cycle, () -> tailer().excerptsInCycle(cycle)));
     }
 
-    /** Number of the newest file's last excerpt, as the file's end tells it; -1 if there is none, or if it is in another file. */
+    /**
+     * Number of the newest file's last excerpt, as the library finds it from the end; -1 if there is none, or if it is
+     * in another file.
+     */
     public long lastFromEnd(int cycle) {
         long last = ask(cycle, queue::lastIndex);
         return last >= 0 && queue.rollCycle().toCycle(last) == cycle
@@ -140,7 +143,7 @@ public final class RollFileReader extends ExcerptReader {
                 : -1;
     }
 
-    /** Asks the library about a file; -1 if damage keeps it from answering. */
+    /** Runs a query of the library about a file; -1 if it fails because of damage. */
     private long ask(int cycle, LongSupplier question) {
         enter();
         try {

@@ -5,9 +5,10 @@ import java.util.concurrent.atomic.AtomicReferenceArray;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Places of an archive that readers come by again: the keys where most searches pass, and the places where reads ended lately. With the keys
- * the next search needn't map those parts of the file again, and mapping and unmapping costs more than all else. A reader who goes on needn't
- * search at all. Nothing below W changes as long as a queue is open. Any thread; a place that had to make room for another one costs a read.
+ * Two caches that speed up finding a position in an open archive. One has the keys of the excerpts that most binary
+ * searches probe. A search then needn't map those parts of the file again, which is its greatest cost. The other has
+ * the addresses at which recent reads ended, so that a reader who continues needn't search at all. Nothing below W
+ * changes while a queue is open. Any thread; an evicted entry only costs a read.
  */
 public final class SearchMarks {
     private static final int SLOTS = 4_096;
@@ -63,14 +64,14 @@ public final class SearchMarks {
         return mark != null && mark.place.index() == number && mark.place.cycle() == cycle ? mark.key : null;
     }
 
-    /** Notes that a read ended with event {@code last}, and where the next one begins. */
+    /** Records that a read ended with event {@code last}, and the address at which the next read begins. */
     public void readThrough(Position last, ExcerptAddress next) {
         if (remembers) {
             reads.set(slot(last.ms(), last.seq(), READS), new Mark(next, last));
         }
     }
 
-    /** The place behind the event that a read ended with, or null if that isn't remembered. */
+    /** The address after the event with which a read ended, or null if that isn't cached. */
     @Nullable
     public ExcerptAddress behind(Position last) {
         Mark read = reads.get(slot(last.ms(), last.seq(), READS));

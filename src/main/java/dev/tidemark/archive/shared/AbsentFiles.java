@@ -15,7 +15,10 @@ import java.util.TreeSet;
 final class AbsentFiles {
     private AbsentFiles() {}
 
-    /** Their cycles. The index has a file for each one of the queue, and the marker of a clean stop names the newest. */
+    /**
+     * Returns the cycles of the missing files. The index folder has a file for each file of the queue, and the marker
+     * of a clean stop names the newest.
+     */
     static NavigableSet<Integer> of(Path entries, Path index) throws IOException {
         NavigableSet<Integer> expected = cycles(index);
         for (Path folder : List.of(entries, index)) {
@@ -25,7 +28,10 @@ final class AbsentFiles {
         return expected.tailSet(Math.max(0, Math.max(Pruning.noted(entries).cycle, Pruning.noted(index).cycle)), true);
     }
 
-    /** A file that was put aside counts too: it is damaged, and can't come back. */
+    /**
+     * The cycles of a folder's roll files. A file that was put aside as damaged counts as present, because no operator
+     * can bring it back.
+     */
     private static NavigableSet<Integer> cycles(Path folder) throws IOException {
         NavigableSet<Integer> cycles = new TreeSet<>();
         for (Path file : Disk.entries(folder)) {

@@ -30,8 +30,8 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reads a stream's folder and its recent part as one archive. Where both have an event, the folder counts. A part that turns out to be lost at
- * the end shortens the stream's {@link Row}. Any thread; blocks.
+ * Reads a young stream's folder and its recent part as one archive. If both have an event, the folder's copy is used.
+ * If the newest entries turn out to be lost, the stream's {@link Row} is shortened to match. Any thread; blocks.
  */
 final class ArchiveParts {
     private final SharedQueue queue;
@@ -40,8 +40,10 @@ final class ArchiveParts {
     private volatile WeakReference<Cached> cached = new WeakReference<>(null);
 
     /**
-     * @param folderOrdinal the folder's end at that time
-     * @param producersFrom the folder's first excerpt that producers were known from; a pruning moves that
+     * The recent part as it was last loaded, with the state for which it is valid.
+     *
+     * @param folderOrdinal the folder's last ordinal at that time
+     * @param producersFrom the position in the folder from which producers' requests were known; pruning moves it
      */
     private record Cached(RowState state, long folderOrdinal, Position producersFrom, RecentPart.Loaded loaded) {}
 
@@ -69,7 +71,7 @@ final class ArchiveParts {
 
     // ---- loading
 
-    /** Reads the newest part, so that the row tells of its loss. */
+    /** Reads the newest entry with events. If that entry is lost, the row records the loss. */
     void checkEnd() {
         var unused = load(this::folderEnd, before -> true, UnaryOperator.identity());
         queue.rows.mark(row, Mark.CHECKED);
@@ -101,7 +103,8 @@ final class ArchiveParts {
             if (!state.isAlive()) {
                 throw SharedQueue.deleted(id);
             }
-            // After the parts, because the base rises only to what the folder has.
+            // Read the folder's end after the row's state, because the base rises only to a position that the folder
+            // already has.
             RecentPart.Loaded loaded = recent.load(floor.get(), isEnough, excerpts, queue.log().outdated, use);
             boolean isShort = recent.summary().isBeyond(loaded.archive().totals());
             if (loaded.lacksParts() && !row.state().hasPartsOf(state)) {
@@ -121,7 +124,10 @@ final class ArchiveParts {
         }
     }
 
-    /** The newest excerpts that the folder lacks, as many as are enough. */
+    /**
+     * Loads the newest excerpts that the folder lacks, going back until {@code isEnough} accepts the totals before
+     * them. The result is cached.
+     */
     private RecentPart.Loaded forReaders(Predicate<ArchiveTotals> isEnough) {
         Cached known = cached.get();
         RowState state = row.state();
@@ -166,7 +172,7 @@ final class ArchiveParts {
             if (!recent.start().last.isAfter(from)) {
                 return withLostEnd(recent.archive().forward(from, limit, eventsMax, bytesMax, sieve), after, through);
             }
-            // A move has come between.
+            // Events were moved to the folder meanwhile.
             folder = folder();
         }
     }
@@ -223,7 +229,10 @@ final class ArchiveParts {
                         false);
     }
 
-    /** A reader may have seen W before the newest parts were lost. A page without this gap would tell it that there was nothing. */
+    /**
+     * The gap for lost newest entries, within a range. A reader may have seen W before the loss. Without this gap, it
+     * would conclude that the range had no events.
+     */
     private List<Gap> lostEnd(Position after, Position through) {
         RowState state = row.state();
         Position watermark = state.watermark();
@@ -299,7 +308,7 @@ final class ArchiveParts {
         return folder == null ? entry : folder.entryOf(0, ordinal, after);
     }
 
-    /** Checks the folder, and then what follows. */
+    /** Begins a check of the folder, and then of the recent part. */
     StreamCheck check() {
         ArchiveAppender folder = folder();
         return new YoungCheck(

@@ -7,11 +7,11 @@ import java.nio.ByteBuffer;
 import java.util.Map;
 
 /**
- * The end of a stream's folder where its recent part begins. The folder may have more, until the tier has that too. Stored as {@link Fields}
- * in this order.
+ * The point at which a young stream's recent part begins. The folder has all events up to here. It may have more: after
+ * a move, the base rises only once the tier has the moved events too. Stored as {@link Fields} in this order.
  *
- * @param isDirect true if folds may have gone to the folder since, so that the row doesn't tell the stream's end
- * @param size the folder when the stream was last at rest
+ * @param isDirect true if folds may have gone to the folder since, so that only the folder knows the stream's end
+ * @param size the folder's size when the base was last written
  */
 record Base(Position last, StripeCount count, boolean isDirect, Size size) {
     static final Base EMPTY = new Base(Position.ZERO, StripeCount.NONE, false, Size.NONE);

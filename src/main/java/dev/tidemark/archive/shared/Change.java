@@ -10,11 +10,11 @@ import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A change of one stream, which the {@link SharedWriter} makes an entry.
+ * A change of one stream, which the {@link SharedWriter} turns into an entry of the shared queue.
  *
- * @param next gets the stream's head, or null if it has none; gives the next one, or null if nothing is to be written
+ * @param next maps the stream's current head, or null if it has none, to the new head; returns null to write nothing
  * @param excerpts null if the entry has none
- * @param place gives the stream's parts with these excerpts, once their entry is known
+ * @param place computes the stream's new parts, once the number of the entry with these excerpts is known
  */
 @SuppressWarnings("ArrayRecordComponent") // the future makes each change unique
 record Change(
@@ -46,13 +46,16 @@ record Change(
         return of(row, living(row, next), excerpts, (entry, before) -> before.withPiece(entry, excerpts.length));
     }
 
-    /** The excerpts take the place of all parts. */
+    /** Writes a new body that replaces all of the stream's parts. */
     static Change ofBody(Row row, byte[] excerpts, UnaryOperator<Summary> next) {
         byte[] body = blanked(row, excerpts);
         return of(row, living(row, next), body, (entry, before) -> before.withBody(entry, body.length, before));
     }
 
-    /** The excerpts take the place of the parts that a stream had at some time. Nothing is written if another body has come since. */
+    /**
+     * Writes a new body that replaces the parts in {@code joined}, and keeps later pieces. Writes nothing if another
+     * body was written meanwhile.
+     */
     static Change ofJoin(Row row, byte[] excerpts, Summary.Parts joined) {
         Function<@Nullable Head, @Nullable Head> unchanged = head -> {
             Summary.Parts now = head == null || head.kind() != Head.Kind.STREAM
@@ -64,7 +67,7 @@ record Change(
         return of(row, unchanged, body, (entry, before) -> before.withBody(entry, body.length, joined));
     }
 
-    /** No new body has an erased payload, so a compaction sweeps the queue. */
+    /** Blanks erased payloads. Every new body passes here, so a compaction also sweeps the queue. */
     private static byte[] blanked(Row row, byte[] excerpts) {
         Erasure erasure = row.head().erasure();
         return erasure.isSwept() ? excerpts : Blanking.of(excerpts, erasure);

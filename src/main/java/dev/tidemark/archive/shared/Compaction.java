@@ -19,53 +19,61 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * Gets outdated entries and removed streams out of the shared queue: begins a new file, writes each stream there once, and removes the older
- * files. On the way it <b>joins</b> each stream's body and pieces into a new body. Only the newest entries of a stream count, so a kill at any
- * step loses nothing, and the next start begins again. If room is short, each older file goes as soon as its streams are written, so that the
- * room for one file is enough.
+ * Removes outdated entries and deleted streams from the shared queue. It begins a new file, writes each stream there
+ * once, and removes the older files. Each stream's body and pieces are <b>joined</b> into a new body on the way.
  *
- * <p>One thread at a time. Folds go on while it reads.
+ * <p>A kill at any step loses nothing, because only a stream's newest entries count. If disk space is short, each older
+ * file is removed as soon as its streams are written, so room for one file is enough.
+ *
+ * <p>One thread at a time. Folds continue while it reads.
  */
 final class Compaction {
     static final int STEP_ROWS = 4_096;
-    /** The part of the heap that the excerpts of one step may take. */
+    /** The excerpts of one step may take the heap's size divided by this. */
     private static final int HEAP_PART = 64;
 
     static final long STEP_BYTES = Math.min(32 << 20, Runtime.getRuntime().maxMemory() / HEAP_PART);
 
     private enum State {
-        /** Looks for the streams that have entries in the files that go next. */
+        /** Finds the streams that have entries in the files to be removed next. */
         CHOOSING,
-        /** Writes them anew. */
+        /** Writes the chosen streams again. */
         COPYING,
-        /** Waits until index and tier have what was written. */
+        /** Waits until the index and the tier have the new entries. */
         WAITING,
         DONE
     }
 
-    /** @param order the streams of one step should have their entries side by side */
+    /**
+     * A stream to be written again.
+     *
+     * @param order the sort key, chosen so that one step reads neighbouring entries
+     */
     private record Chosen(Row row, boolean hasPieces, long order) {}
 
     private final SharedQueue queue;
     private final SharedLog log;
-    /** The last number of the files that go. */
+    /** The last entry number of the files that this compaction removes. */
     private final long cut;
 
-    /** The damaged files from before this compaction. They may have erased events, and go with the last of the older files. */
+    /**
+     * Damaged files that were put aside before this compaction. They may hold erased events, so they are removed with
+     * the last of the older files.
+     */
     private final List<Path> aside;
 
     private State state = State.CHOOSING;
     /** True once all older files are gone. */
     boolean isComplete;
-    /** The last number of the files that go next. */
+    /** The last entry number of the files to be removed next. */
     private long leaving;
 
-    /** The same of those that are gone. */
+    /** The last entry number of the files that are already removed. */
     private long gone;
 
     private List<Chosen> chosen = List.of();
     private int copied;
-    /** The last entry that was written in the place of those files; 0 until that is known. */
+    /** The last entry that this compaction has written to replace older files; 0 until the first copy is complete. */
     long end;
 
     /** The caller holds {@link SharedWriter#writing}. */
@@ -74,7 +82,7 @@ final class Compaction {
         log = queue.log();
         aside = log.aside();
         cut = log.roll();
-        // The newest file never goes, so there must be a newer one.
+        // The newest file is never pruned, so write an empty entry to begin a newer one.
         queue.writer().first(List.of(Change.of(Head.of(Head.Kind.MARK))));
         queue.rows.beginAnew();
     }
@@ -84,9 +92,9 @@ final class Compaction {
     }
 
     /**
-     * Does a bounded part of the work. After an exception, the next call does that part again.
+     * Does a bounded part of the work. After an exception, the next call repeats that part.
      *
-     * @param copiedToTier the entry up to which the queue may lose its files
+     * @param copiedToTier the last entry that the tier has; old files stay until it has their replacements
      * @return false if there is nothing to do now
      */
     boolean step(long copiedToTier, boolean isRoomShort) {
@@ -131,13 +139,14 @@ final class Compaction {
     private void choose(long through) {
         leaving = through;
         List<Chosen> all = new ArrayList<>();
-        // A stream that is deleted meanwhile gets a new entry by that.
+        // A stream that is deleted meanwhile can't be missed, because its tombstone is a new entry.
         for (Collection<Row> rows : List.of(queue.rows.tombstones(), queue.rows.streams())) {
             for (Row row : rows) {
                 RowState now = row.state();
                 long oldest = now.oldestEntry();
                 if (oldest <= through) {
-                    // A round has its pieces in the order of generations. Bodies may lie anywhere.
+                    // Each round writes its pieces in the order of generations, so sort by that. Bodies may lie
+                    // anywhere.
                     boolean hasPieces = now.hasPieces();
                     all.add(new Chosen(row, hasPieces, hasPieces ? row.generation : oldest));
                 }
@@ -204,7 +213,7 @@ final class Compaction {
         return Change.ofJoin(row, joined.bytes(), summary.parts());
     }
 
-    /** Lets the new head tell of a loss at the end. */
+    /** Records in the row that the stream's newest events are lost, so that the next head says so. */
     private void checkEnd(Row row) {
         try {
             new ArchiveParts(queue, row, row.id()).checkEnd();

@@ -1,15 +1,16 @@
 package dev.tidemark.archive.shared;
 
 /**
- * Decides how long a removal waits for its compaction. A compaction copies the whole queue, so many removals should share one, and yet it
- * must end within the promised time. The wait is a quarter of that time. It grows to most of an hour while compactions are known to be quick.
- * Of the one thread that tends the queue.
+ * Decides how long the bytes of a removed stream may wait for a compaction. A compaction copies the whole queue, so
+ * many removals should share one. But the compaction must also end within the promised time. The wait is a quarter of
+ * that time, and grows to at most 50 minutes while compactions are known to be quick. Used only by the thread that runs
+ * {@link QueueUpkeep#tend}.
  */
 final class CompactionPace {
     private static final long WAIT_MS_MAX = 50 * 60_000;
     /** Time for the tier to delete the old segments, and for a restart. */
     private static final long SPARE_MS = 10 * 60_000;
-    /** The next compaction may take so many times as long as the last one. */
+    /** Safety factor: the next compaction may take this many times as long as the last one. */
     private static final int SLOWER = 4;
     /** The last compaction says nothing about a queue that has grown by this factor. */
     private static final int LARGER = 2;
@@ -19,7 +20,8 @@ final class CompactionPace {
     private long beganMs;
     private long beganBytes;
 
-    // Of the last complete compaction of this process, with its upload. No bytes if there was none.
+    // Duration and size of the last complete compaction of this process, including its upload. Both are 0 if there was
+    // none.
     private long tookMs;
     private long copiedBytes;
 

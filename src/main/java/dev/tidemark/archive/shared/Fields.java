@@ -6,7 +6,10 @@ import java.io.ByteArrayOutputStream;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 
-/** Writes and reads fields, such as those of the shared queue's entries: unsigned numbers of 7 bits a byte, the lowest first, and bytes behind their length. */
+/**
+ * Writes and reads compact binary fields, such as those of the shared queue's entries. A number is an unsigned varint:
+ * 7 bits in each byte, the lowest first. Bytes and text follow their length.
+ */
 public final class Fields {
     private final ByteArrayOutputStream out = new ByteArrayOutputStream();
 

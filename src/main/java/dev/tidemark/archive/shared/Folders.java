@@ -9,11 +9,14 @@ import org.jspecify.annotations.Nullable;
 
 /** The folders of the streams that have rows in a shared queue. Calls block, unless noted. */
 public interface Folders {
-    /** Writes and forces a folder, in the place of one that may be there. After a failure there is none, unless {@link #remove} fails too. */
+    /**
+     * Creates a folder with these excerpts and fsyncs it, replacing any existing one. A failure leaves no folder,
+     * unless {@link #remove} fails too.
+     */
     @CanIgnoreReturnValue
     ArchiveAppender write(StreamRecord record, String note, byte[] excerpts);
 
-    /** Appends and forces excerpts that follow a folder's end. */
+    /** Appends excerpts that continue a folder's end, and fsyncs them. */
     void extend(StreamRecord record, byte[] excerpts);
 
     /** Removes a folder. No error if there is none. */
@@ -22,7 +25,7 @@ public interface Folders {
     /** The archive of a folder. Doesn't block. */
     ArchiveAppender of(StreamRecord record);
 
-    /** The same if it is in memory; else null. Doesn't block. */
+    /** The archive of a folder if its object is in memory; otherwise null. Doesn't block. */
     @Nullable
     ArchiveAppender find(StreamId stream);
 
@@ -31,7 +34,7 @@ public interface Folders {
         return FileBounds.DAILY;
     }
 
-    /** The record as the folder has it. */
+    /** Reads the record that is stored in a stream's folder. */
     StreamRecord record(StreamId stream);
 
     /** Writes a folder's record, and makes the folder if there is none. */

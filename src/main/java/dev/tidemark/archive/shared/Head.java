@@ -12,18 +12,18 @@ import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The first part of an entry of the shared queue: all that is known of one stream, but for its events. So only the newest entry of a stream
- * counts, and those that have its events.
+ * The first part of an entry of the shared queue: the complete state of one stream, except its events. So a stream
+ * needs only its newest entry, and the entries that hold its events.
  *
  * <pre>
  *   entry:  head's length | head | excerpts, if the summary names this entry as the body or the newest piece
  *   head:   kind | name | generation | time | life from | attributes | note | summary                 (as {@link Fields})
  * </pre>
  *
- * @param timeMs creation of the stream; for {@link Kind#GONE}, the time of this entry
- * @param lifeFromMs see {@link StreamRecord.Life}; apart from the attributes, so that many streams have the same ones
+ * @param timeMs the stream's creation time; for {@link Kind#GONE}, the time of this entry
+ * @param lifeFromMs see {@link StreamRecord.Life}; stored outside the attributes, so that many streams can share those
  * @param attributes see {@link RecordText#attributes}
- * @param note of an adopted stream's key; empty if there is none
+ * @param note the saved state of an adopted stream's key; empty if there is none
  * @param summary see {@link Summary#encode}
  */
 @SuppressWarnings("ArrayRecordComponent") // nobody compares heads
@@ -42,17 +42,17 @@ record Head(
         STREAM,
         /** The stream is deleted, but Redis may still have its keys. */
         TOMBSTONE,
-        /** The stream has left the queue: it is removed, or has a folder. */
+        /** The stream has left the queue: it is removed, or lives only in its folder. */
         GONE,
-        /** Says nothing. It begins a file. */
+        /** An entry without content, written to begin a new file or a new owner's uploads. */
         MARK,
-        /** Only in the index: the entries up to here can't be read. */
+        /** Stands for unreadable entries up to this number. Stored only in the index. */
         DOUBT
     }
 
     private static final Kind[] KINDS = Kind.values();
     private static final byte[] NO_EVENTS = Summary.EMPTY.encode();
-    /** About the bytes that an entry takes besides its texts and excerpts. */
+    /** Approximate size of an entry without its texts and excerpts. */
     private static final int FRAME_BYTES = 96;
 
     static Head of(Kind kind) {
@@ -128,7 +128,11 @@ record Head(
         return new StreamId(new StreamName(name), new Generation(generation));
     }
 
-    /** @param parsed any record with this head's attributes */
+    /**
+     * Builds the stream's record.
+     *
+     * @param parsed any record with this head's attributes
+     */
     StreamRecord record(StreamRecord parsed) {
         StreamRecord.Life life = parsed.life();
         StreamRecord record = new StreamRecord(
@@ -148,7 +152,7 @@ record Head(
         return kind == Kind.TOMBSTONE ? record.tombstone() : record;
     }
 
-    /** About the bytes of an entry with this head and the stream's body. */
+    /** Approximate size of an entry with this head and the stream's body. */
     long weight() {
         return FRAME_BYTES + name.length() + attributes.length() + note.length() + Summary.bodyBytesOf(summary);
     }
@@ -167,7 +171,7 @@ record Head(
         return entry;
     }
 
-    /** Leaves the excerpts of an entry in the buffer. False if the entry has another form. */
+    /** Advances the buffer past an entry's head, to its excerpts. Returns false if the entry is malformed. */
     static boolean skip(ByteBuffer entry) {
         try {
             int length = Fields.length(entry);
@@ -178,7 +182,7 @@ record Head(
         }
     }
 
-    /** Reads the head of an entry, and leaves the excerpts in the buffer. Null if the entry has another form. */
+    /** Reads an entry's head, and leaves the buffer at the excerpts. Returns null if the entry is malformed. */
     static @Nullable Head read(ByteBuffer entry) {
         try {
             int length = Fields.length(entry);

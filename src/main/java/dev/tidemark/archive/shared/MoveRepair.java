@@ -13,8 +13,8 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Mends a folder whose moved events are damaged while the recent part still has them. Otherwise the end of the move would drop the good copy.
- * Blocks, and runs where {@link Moves} do.
+ * Repairs moved events that are damaged in the folder, from the recent part that still has them. Otherwise raising the
+ * base would drop the only good copy. Blocks, and runs on the same threads as {@link Moves}.
  */
 record MoveRepair(SharedQueue queue, Row row, ArchiveAppender folder) {
     private static final int PAGE_BYTES = 1 << 20;
@@ -22,7 +22,7 @@ record MoveRepair(SharedQueue queue, Row row, ArchiveAppender folder) {
     void run() {
         Summary summary = row.summary();
         Position end = folder.prove();
-        // A folder from the tier has only its end.
+        // A folder that was restored from the tier has only its newest files.
         Position from = folder.removed().stream()
                 .filter(gap -> gap.reason() == Gap.Reason.EXPIRED)
                 .map(Gap::to)
@@ -41,7 +41,8 @@ record MoveRepair(SharedQueue queue, Row row, ArchiveAppender folder) {
                 .events();
         var unused = folder.mend(List.of(new Slice(events, 0, events.count())));
         Gap left = firstDamage(from, through);
-        // An older file is written again with all that follows it, so the recent part must have that too.
+        // Damage that mending has left is repaired by rewriting everything after it, so the recent part must reach the
+        // folder's end.
         if (left != null && !end.isAfter(summary.last())) {
             Chunk before =
                     folder.readReverse(left.from().next(), Position.ZERO, 1, 1).events();

@@ -30,7 +30,7 @@ import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Changes where a stream's events lie.
+ * Moves a stream's events between the shared queue and its folder. There are four steps:
  *
  * <pre>
  *   move    the folder gets the recent part, which stays as it is
@@ -39,19 +39,19 @@ import org.jspecify.annotations.Nullable;
  *   enter   a direct stream gets a row, whose base is the folder's end
  * </pre>
  *
- * These block, and run on the stream's lane of the fold, between its folds. No other change of the stream may be asked for meanwhile.
- * Any thread may ask what is due.
+ * <p>A move is <i>open</i> between the first two steps. The steps block, and run on the stream's lane, between its
+ * folds. No other change of the stream may be requested meanwhile. Any thread may ask which streams are due.
  */
 public final class Moves {
     private final SharedQueue queue;
     /** Direct streams that still have a row. */
     final Set<Row> direct = ConcurrentHashMap.newKeySet();
-    /** True if the disk may have the first entry of a stream that is still direct. */
+    /** True if a failed {@link #enter} may have left an entry on disk for a stream that is still direct. */
     private volatile boolean hasFailedEntry;
 
-    // Guarded by this. The longest waiting come first.
+    // Guarded by this. The streams that have waited longest come first.
     private final Set<Row> due = new LinkedHashSet<>();
-    /** Streams whose folders have more than their bases. */
+    /** Streams with an open move: the folder has events above the base. */
     private final Set<Row> open = new LinkedHashSet<>();
 
     private final Deque<Row> copied = new ArrayDeque<>();
@@ -62,7 +62,10 @@ public final class Moves {
 
     // ---- what is due
 
-    /** Notes the state of a stream after a fold, or before a rest. */
+    /**
+     * Queues a stream for {@link #tend} if its recent part is too large, or its move is open. Called after a fold, and
+     * before the stream becomes idle.
+     */
     void folded(Row row, Summary summary) {
         boolean isOpen = isOpen(row, summary);
         if (isOpen || isLarge(summary)) {
@@ -72,7 +75,10 @@ public final class Moves {
         }
     }
 
-    /** Notes a stream's first use. An open move of an earlier process is read back before its upload. */
+    /**
+     * Called at a stream's first use. Queues an open move of an earlier process, so that the moved events are read back
+     * before their upload.
+     */
     void opened(Row row) {
         if (isOpen(row, row.summary())) {
             synchronized (this) {
@@ -86,14 +92,14 @@ public final class Moves {
         return queue.writesPieces() && Math.max(parts.bodyBytes(), parts.pieceBytes()) > queue.bytesMax();
     }
 
-    /** True if the folder has events above the base. It must have been opened. */
+    /** True if the stream has an open move: its folder has events above the base. The folder must have been opened. */
     boolean isOpen(Row row, Summary summary) {
         Base base = summary.base();
         ArchiveAppender folder = base == null ? null : queue.folders.find(row.id());
         return base != null && folder != null && folder.readableThrough().isAfter(base.last());
     }
 
-    /** Looks for the open moves that the tier has by now. */
+    /** Queues the open moves whose events have reached the tier. */
     public void lookAtTier() {
         List<Row> waiting;
         synchronized (this) {
@@ -111,7 +117,7 @@ public final class Moves {
         return !row.isYoung() || folder == null || queue.host().isCopied(row.id(), folder.readableThrough());
     }
 
-    /** Takes a stream for {@link #tend}; null if none is due. */
+    /** Removes and returns the next stream for {@link #tend}; null if none is due. */
     public @Nullable StreamId takeDue() {
         for (Row row = takeNext(); row != null; row = takeNext()) {
             if (row.isYoung()) {
@@ -145,7 +151,8 @@ public final class Moves {
                 move(row);
             }
         } catch (ArchiveException e) {
-            // An open move keeps the stream awake, so it can't wait for the next fold.
+            // Queue the stream again. An open move keeps the stream from becoming idle, so it can't wait for the next
+            // fold.
             if (row.isYoung() && isOpen(row, row.summary())) {
                 synchronized (this) {
                     open.add(row);
@@ -156,9 +163,10 @@ public final class Moves {
     }
 
     /**
-     * Only whole files go. So the recent part moves as soon as a folder with all events would lose a file that this one must keep.
+     * Moves the recent part to the folder if pruning needs that. Only whole files are pruned, and never the newest. So
+     * events in the recent part could keep an expired file alive, which a direct stream would lose.
      *
-     * @return the end of that file, if it stays for now; else {@link Position#MAX}
+     * @return the end of that file, if nothing is moved yet; otherwise {@link Position#MAX}
      */
     Position beforePrune(Row row, Position olderThan, long bytesMax) {
         StreamId id = row.id();
@@ -180,7 +188,7 @@ public final class Moves {
         FileBounds bounds = queue.folders.bounds(id);
         Position oldestEnds = rule.files().last(oldest);
         if (bounds.allowsLongFiles()) {
-            // A long file would take the rest of its span too.
+            // A long file would also take the later events of its span.
             Position spanEnd = bounds.spanEnd(oldestEnds);
             oldestEnds = summary.last().isAfter(spanEnd) ? spanEnd : Position.MAX;
         }
@@ -200,7 +208,10 @@ public final class Moves {
         return Position.MAX;
     }
 
-    /** True if only the row tells of a loss at the stream's end. The next opening puts that into the record, which a folder has too. */
+    /**
+     * True if only the row knows of a loss at the stream's end, so a move would forget it. The stream's next opening
+     * stores the loss in the record, which a folder has too.
+     */
     private static boolean hasUnstoredLoss(Summary summary, StreamRecord record) {
         StoredLoss stored = record.loss(0);
         return !summary.isCertain()
@@ -224,7 +235,7 @@ public final class Moves {
             var unused = queue.folder(row.id()).prove();
         }
         SmallArchive unmoved = parts(row).unmoved().archive();
-        // Readers learn of a loss with the next event, so both must be on the same side of the base.
+        // Readers get a gap with the next event, so a loss and that event must be on the same side of the base.
         if (!row.summary().isCertain() || unmoved.bytes().length == 0) {
             return;
         }
@@ -243,7 +254,7 @@ public final class Moves {
             }
         } finally {
             if (!row.hasFolder()) {
-                // The row knows of no folder, and a start would take this one.
+                // The row has no base, so the next start would use the folder. Do the same now.
                 becomeDirect(row);
             }
         }
@@ -267,7 +278,7 @@ public final class Moves {
         ArchiveTotals end = folder.totals();
         Summary before = row.summary();
         if (!endsWithEvent(folder)) {
-            // A kill has cut a move short.
+            // A kill has interrupted an earlier move.
             if (before.isCertain() && before.last().isAfter(end.last)) {
                 move(row);
             }
@@ -293,7 +304,7 @@ public final class Moves {
                                 above.ranges().stream().noneMatch(range -> range.last() == count.lastOrdinal()));
     }
 
-    /** The facts of an open folder, as {@link Base} keeps them. */
+    /** Measures an open folder for its {@link Base}. */
     Base.Size size(StreamId id, ArchiveAppender folder, Summary summary) {
         boolean hasOlderFile = folder.bytes() > folder.newestFileBytes();
         Position earliest = queue.host().earliest(id, folder);
@@ -316,8 +327,10 @@ public final class Moves {
     }
 
     /**
-     * @param piece the excerpts of the fold under way; may be empty
-     * @param fits throws if they don't follow a summary
+     * Writes all of a stream's events to its folder, and makes the stream direct.
+     *
+     * @param piece the excerpts of the running fold; may be empty
+     * @param fits throws if these excerpts don't continue a given summary
      */
     void leave(Row row, byte[] piece, UnaryOperator<Summary> fits) {
         queue.writer().flush();
@@ -339,14 +352,17 @@ public final class Moves {
         noteDirect(row);
         byte[] unmoved = parts(row).unmoved().archive().bytes();
         var unused = fits.apply(row.summary());
-        // The piece comes later, so that a failure leaves no folder that is ahead of a row in use.
+        // Write the piece only once the stream is direct, so that a failure can't leave a folder ahead of a row in use.
         queue.folders.extend(record, unmoved);
         ends.run();
         becomeDirect(row);
         queue.folders.extend(record, piece);
     }
 
-    /** Tells the next start that it must open the folder. A row without a base tells that anyway. */
+    /**
+     * Writes an entry that makes the next start open the folder to find the stream's end. A row without a base needs
+     * none, because its folder is always opened.
+     */
     void noteDirect(Row row) {
         Base base = row.summary().base();
         if (base != null && !base.isDirect()) {
@@ -371,7 +387,7 @@ public final class Moves {
         if (!isWhole || !queue.host().isCopied(id, last) || !endsWithEvent(folder)) {
             return;
         }
-        // The file decides, because the catalog learns of a change later.
+        // Read the record from its file, because the catalog learns of a change later.
         StreamRecord record = queue.folders.record(id);
         if (record.deleted()) {
             return;
@@ -391,7 +407,7 @@ public final class Moves {
                     : Summary.decode(head.summary()).parts();
             return Head.of(record).with(new Summary(old.withBody(0, 0, old), known, base, proven, 0));
         });
-        // Leaves the marker of a clean stop, so that a start after a kill has nothing to force.
+        // Closing writes the marker of a clean stop, so that a start after a kill has nothing to fsync.
         folder.close();
     }
 
@@ -403,7 +419,7 @@ public final class Moves {
     /** Writes the entry with which a direct stream becomes young. */
     private void writeRow(StreamId stream, Function<@Nullable Head, @Nullable Head> head) {
         Row old = queue.row(stream);
-        // The row of an earlier time must not be dropped between the entry and the end of this call.
+        // The stream may still have an old row. Keep the upkeep from dropping it before this call ends.
         boolean wasWaiting = old != null && queue.writer().locked(() -> direct.remove(old));
         try {
             queue.writer()
@@ -418,7 +434,10 @@ public final class Moves {
         queue.rows.unmark(Objects.requireNonNull(queue.row(stream)), Mark.DIRECT);
     }
 
-    /** Comes before a direct stream's folder grows. A start would take the entry of a failed {@link #enter} for the stream's end. */
+    /**
+     * Removes any entry that a failed {@link #enter} has left on disk. Call this before a direct stream's folder grows,
+     * because a start would take that entry for the stream's end.
+     */
     void dropFailedEntries() {
         if (hasFailedEntry) {
             queue.writer().writing.lock();

@@ -13,25 +13,29 @@ import java.util.NavigableMap;
 import java.util.TreeMap;
 
 /**
- * Stands in for a body that can't be read. The parts that the body has replaced stay in the queue until a compaction ends, and have all its
- * events but those of its own fold. Blocks; any thread.
+ * Finds a substitute for a body that can't be read. The parts that the body replaced stay in the queue until a
+ * compaction ends. They have all of the body's events, except those of the fold that wrote the body. Blocks; any
+ * thread.
  */
 final class OutdatedParts {
-    /** The entries with excerpts, by generation and rising. */
+    /** The numbers of the entries with excerpts, by generation and ascending. */
     private record Found(long through, Map<Long, List<Long>> entries) {}
 
     private final SharedLog log;
-    /** One walk over the heads serves all streams of a damaged block. */
+    /** Cached, so that one scan of the heads serves all streams of a damaged block. */
     private SoftReference<Found> found = new SoftReference<>(null);
 
     OutdatedParts(SharedLog log) {
         this.log = log;
     }
 
-    /** The readable parts of a stream below an entry, in the order of their events. Of two with one start, the later counts. */
+    /**
+     * The readable parts of a stream in the entries before {@code body}, in the order of their events. If two parts
+     * have the same start, the later one is used.
+     */
     List<byte[]> below(long body, Generation generation) {
         if (body <= log.pruned()) {
-            // A compaction has overtaken the reader.
+            // A compaction has removed the body since the reader began.
             return List.of();
         }
         NavigableMap<Long, byte[]> byStart = new TreeMap<>();

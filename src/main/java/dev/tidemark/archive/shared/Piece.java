@@ -13,9 +13,12 @@ import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
-/** The excerpts of the fold under way, which begin with a waypoint. One thread. */
+/**
+ * Collects the excerpts of one fold of a young stream, which become one entry of the shared queue. They begin with a
+ * waypoint. One thread.
+ */
 final class Piece {
-    /** The archive that the piece goes on from. */
+    /** The archive's summary before this piece. */
     final Summary before;
 
     private final SmallArchive.Longer excerpts;
@@ -30,7 +33,7 @@ final class Piece {
         excerpts = SmallArchive.after(generation, before.end().totals());
     }
 
-    /** The totals of the archive with this piece. Nobody changes them. */
+    /** The totals of the archive including this piece. Must not be modified. */
     ArchiveTotals totals() {
         return excerpts.totals();
     }
@@ -50,13 +53,14 @@ final class Piece {
         excerpts.producers(cycle, requests);
     }
 
-    /** Called once. */
+    /** Returns the excerpts. Call this only once. */
     byte[] end() {
         return excerpts.end().bytes();
     }
 
     /**
-     * The summary with this piece's events, and the parts that it had.
+     * Returns the summary with this piece's events added. Its parts are unchanged, because the entry's number isn't
+     * known yet.
      *
      * @throws ArchiveException if the archive has lost its end since the piece began
      */

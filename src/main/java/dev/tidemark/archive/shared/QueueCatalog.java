@@ -16,7 +16,7 @@ import java.util.Map;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
-/** The streams of a shared queue, as their rows tell them. Any thread; no I/O. */
+/** Looks up and lists the streams of a shared queue, from their rows in memory. Any thread; no I/O. */
 public final class QueueCatalog implements YoungStreams {
     private final SharedQueue queue;
     private final Rows rows;
@@ -50,7 +50,10 @@ public final class QueueCatalog implements YoungStreams {
         return state != null && state.hasLost();
     }
 
-    /** True if a young stream needs nothing from Redis or from its lane: the index has its newest entry, no loss is open, and no move. */
+    /**
+     * True if a young stream needs nothing more from Redis or from its lane: the index has its newest entry, and it has
+     * no open loss and no open move.
+     */
     public boolean isSettled(StreamId stream) {
         Row row = queue.row(stream);
         if (row == null) {
@@ -73,7 +76,7 @@ public final class QueueCatalog implements YoungStreams {
         return state.isYoung() ? state.summary().of(rows.record(row.head(state))) : null;
     }
 
-    /** The note of an adopted stream; empty if there is none. */
+    /** The saved state of an adopted stream's key, as text; empty if there is none. */
     public String note(StreamId stream) {
         Row row = queue.row(stream);
         return row == null ? "" : row.head().note();
@@ -103,12 +106,12 @@ public final class QueueCatalog implements YoungStreams {
         return bases;
     }
 
-    /** Bytes of all folders, as their rows have them. */
+    /** Total size of the young streams' folders, as recorded in their rows. */
     public long folderBytes() {
         return rows.folderBytes.get();
     }
 
-    /** The part of those that belongs to one stream. */
+    /** Size of one stream's folder, as recorded in its row. */
     public long folderBytes(StreamId stream) {
         Base base = baseOf(stream);
         return base == null ? 0 : base.size().bytes();
@@ -126,7 +129,7 @@ public final class QueueCatalog implements YoungStreams {
         return rows.streams().isEmpty();
     }
 
-    /** Lets a large queue answer {@link #namesFrom}. Blocks. */
+    /** Sorts the names, which {@link #namesFrom} needs. A start skips this for a large queue. Blocks. */
     public void sortNames() {
         rows.byName.sort();
     }
@@ -136,7 +139,7 @@ public final class QueueCatalog implements YoungStreams {
         return rows.byName.namesFrom(first);
     }
 
-    /** The records of the young streams that a test accepts, given their generations. */
+    /** The records of the young streams whose generations match. */
     public List<StreamRecord> streams(Predicate<Generation> wanted) {
         return records(row -> wanted.test(new Generation(row.generation)));
     }

@@ -10,7 +10,10 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
-/** Creates, changes and deletes the streams of a shared queue. Any thread. Futures complete on any thread, once the change is forced. */
+/**
+ * Creates, changes and deletes the streams of a shared queue. Any thread. Futures complete on any thread, once the
+ * change is fsynced.
+ */
 public final class QueueChanges {
     private final SharedQueue queue;
     private final Rows rows;
@@ -32,13 +35,14 @@ public final class QueueChanges {
         return change(stream, head -> SharedQueue.living(head, stream).withNote(note));
     }
 
-    /** Has the next fold of a young stream prove its folder, whose files aren't as they were. */
+    /** Makes the next fold of a young stream verify its folder, whose files have changed unexpectedly. */
     public void doubtFolder(StreamId stream) {
         Optional.ofNullable(queue.row(stream)).ifPresent(row -> rows.mark(row, Mark.FOLDER_DOUBTED));
     }
 
     /**
-     * Prepares a stream for a time without use. A direct one gets a row if it may. Blocks; on the stream's lane.
+     * Prepares a stream for becoming idle. A direct stream gets a row if it qualifies. Blocks; runs on the stream's
+     * lane.
      *
      * @param lostThrough end of a loss that no event follows, which the next opening must find again; {@link Position#ZERO} for none
      */
@@ -52,7 +56,8 @@ public final class QueueChanges {
             return CompletableFuture.completedFuture(null);
         }
         if (row.is(Mark.FOLDER_BEGUN) && !row.hasFolder()) {
-            // A start would take what a failed move has left for a direct stream, and its missing keys for a loss.
+            // Remove the leftovers of a failed move. A start would take them for a direct stream, and its missing keys
+            // in Redis for a loss.
             queue.folders.remove(stream);
             rows.unmark(row, Mark.FOLDER_BEGUN);
         }
@@ -75,7 +80,7 @@ public final class QueueChanges {
         }));
     }
 
-    /** Notes that a stream is idle, so that its next use reads its newest part again. */
+    /** Records that a stream is idle, so that its next use checks its newest entry again. */
     public void rested(StreamId stream) {
         Optional.ofNullable(queue.row(stream)).ifPresent(row -> rows.unmark(row, Mark.CHECKED));
     }
@@ -86,8 +91,9 @@ public final class QueueChanges {
     }
 
     /**
-     * Follows the tombstone of a folder, if the stream still has an entry. The tier may have the folder only in part, so a copy of the queue
-     * must tell of the deletion until the tier is rid of the folder: see {@link #removeWithFolder}.
+     * Writes a tombstone for a stream whose folder has just got one, if the stream still has an entry. The tier may
+     * have only a part of the folder. So the queue's copy must show the deletion until the tier has dropped the folder:
+     * see {@link #removeWithFolder}.
      */
     public CompletableFuture<Void> buryWithFolder(StreamId stream) {
         Row row = queue.row(stream);
@@ -98,7 +104,9 @@ public final class QueueChanges {
         return bury(stream);
     }
 
-    /** Removes the entry of a deleted stream, if there is one, before its folder's tombstone goes. Blocks. */
+    /**
+     * Removes the entry of a deleted stream, if there is one. Call this before removing the folder's tombstone. Blocks.
+     */
     public void removeWithFolder(StreamId stream) {
         if (queue.row(stream) != null) {
             queue.writer()
@@ -109,7 +117,10 @@ public final class QueueChanges {
         }
     }
 
-    /** Writes the tombstone that {@link #buryWithFolder} couldn't. Blocks. Comes before the tier loses the folder. */
+    /**
+     * Writes the tombstone that {@link #buryWithFolder} failed to write. Call this before deleting the folder's copy in
+     * the tier. Blocks.
+     */
     public void finishBurying(StreamId stream) {
         Row row = queue.row(stream);
         if (row != null
@@ -120,7 +131,10 @@ public final class QueueChanges {
         }
     }
 
-    /** Removes what a failed move has left of a deleted stream without a folder. Blocks. Comes before {@link #remove}. */
+    /**
+     * Removes the partial folder that a failed move has left of a deleted stream. Call this before {@link #remove}.
+     * Blocks.
+     */
     public void removeFailedMove(StreamId stream) {
         Row row = queue.row(stream);
         if (row != null && row.is(Mark.FOLDER_BEGUN)) {

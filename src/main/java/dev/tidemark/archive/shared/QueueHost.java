@@ -4,15 +4,15 @@ import dev.tidemark.archive.ArchiveReader;
 import dev.tidemark.event.id.Position;
 import dev.tidemark.event.id.StreamId;
 
-/** The things that a shared queue asks of its shard. Any thread; nothing blocks. */
+/** The callbacks from a shared queue to its shard. Any thread; none blocks. */
 public interface QueueHost {
     /** A shard without a tier, whose streams leave the queue when they move. */
     QueueHost NONE = new QueueHost() {};
 
     /**
-     * Comes before events go to a folder, and may refuse by an exception.
+     * Called before events are written to a folder. May throw to refuse the move.
      *
-     * @return runs once the folder has them, before the stream is direct
+     * @return a task to run once the folder has the events, before the stream becomes direct
      */
     default Runnable beginMove(StreamId stream) {
         return () -> {};
@@ -23,7 +23,7 @@ public interface QueueHost {
         return false;
     }
 
-    /** True if a direct stream may get a row now. Otherwise the shard sees to it that a later call succeeds. */
+    /** True if a direct stream may get a row now. Otherwise the shard makes sure that a later call succeeds. */
     default boolean mayEnter(StreamId stream) {
         return true;
     }

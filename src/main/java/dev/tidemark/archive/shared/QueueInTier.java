@@ -18,7 +18,7 @@ public final class QueueInTier {
         rows = queue.rows;
     }
 
-    /** Lets entries that the disk lacks come from the tier. */
+    /** Sets the copy from which entries are read if the disk lacks them. */
     public void copiedTo(QueueCopy copy) {
         queue.log().copy = copy;
     }
@@ -29,13 +29,15 @@ public final class QueueInTier {
     }
 
     /**
-     * The position up to which a copy of the queue has a stream, also one that is moving; {@link Position#ZERO} for others.
+     * The position up to which the tier has a stream through the queue's copy, also during a move; {@link
+     * Position#ZERO} for a stream without a row.
      *
-     * @param copied the end of that copy
-     * @param hasFolder true if a folder's copy reaches a position. The recent part is worth nothing after a hole
+     * @param copied the end of the queue's copy
+     * @param hasFolder true if the copy of a folder reaches a position. The recent part counts only if that copy
+     *     reaches the base
      */
     public Position copiedOf(StreamId stream, Position copied, BiPredicate<StreamId, Position> hasFolder) {
-        // Before the first look at the tier, the end of the restored queue stands.
+        // Until the tier has been listed, keep the end of the restored queue.
         if (!copied.equals(Position.ZERO)) {
             rows.copiedThrough = copied.ms();
         }
@@ -47,7 +49,10 @@ public final class QueueInTier {
         return base.equals(Position.ZERO) || hasFolder.test(stream, base) ? state.copied(copied.ms()) : Position.ZERO;
     }
 
-    /** True if a copy of the queue that ends there has the newest entry of a stream, and so its record and its losses too. */
+    /**
+     * True if a copy of the queue that ends at {@code copied} has a stream's newest entry, and so also its record and
+     * its losses.
+     */
     public boolean isCopied(StreamId stream, Position copied) {
         Row row = queue.row(stream);
         return row != null && row.state().entry() <= copied.ms();
@@ -64,8 +69,8 @@ public final class QueueInTier {
     }
 
     /**
-     * The entries up to here should reach the tier at once, because a compaction waits for that, or because they tell which streams
-     * there are.
+     * The entries up to here should be uploaded at once, because a compaction waits for them, or because they create,
+     * change or delete streams.
      */
     public Position awaited() {
         return SharedLog.at(Math.max(queue.upkeep().compactedThrough, rows.awaitedThrough));

@@ -7,11 +7,12 @@ import java.util.function.Predicate;
  * The settings of a shard's shared queue.
  *
  * @param youngBytes see {@link #bytesMax}
- * @param choice the way in which the operator has set {@code archive.young_bytes}
- * @param isNewData true unless the data is of a release without format 8, and hasn't got that since
- * @param eraseWithinMs how soon the bytes of a removed stream are gone
- * @param fileBytes size of a file; a compaction for space waits until so much is outdated
- * @param isOurs false for the streams of other shards. A cluster that was a single server begins with that server's whole queue in each shard
+ * @param choice how the operator has set {@code archive.young_bytes}
+ * @param isNewData true if the data directory was created by a release that knows format 8, or already uses that format
+ * @param eraseWithinMs time within which the bytes of a removed stream must be gone
+ * @param fileBytes size of a file; a compaction for space waits until at least this much is outdated
+ * @param isOurs false for the streams of other shards. When a single server becomes a cluster, each shard begins with
+ *     that server's whole queue
  */
 public record QueueOptions(
         long youngBytes,
@@ -22,7 +23,10 @@ public record QueueOptions(
         Predicate<StreamName> isOurs) {
     public static final QueueOptions NONE = new QueueOptions(0, Long.MAX_VALUE, 0);
 
-    /** Nobody has chosen a queue that begins by itself, so deleted events stay no longer than in Redis's file. */
+    /**
+     * Limit of the erase time for a queue that began automatically. The operator didn't choose that queue, so deleted
+     * events must stay no longer than they would in Redis's file.
+     */
     private static final long AUTO_ERASE_MS_MAX = 3_600_000;
 
     public enum Choice {
@@ -43,7 +47,10 @@ public record QueueOptions(
         return new QueueOptions(youngBytes, choice, true, eraseWithinMs, fileBytes, isOurs);
     }
 
-    /** A stream with a larger recent part moves; 0 if all streams fold into their folders. */
+    /**
+     * Size of the recent part above which a stream's events move to its folder; 0 if all streams fold into their
+     * folders.
+     */
     public long bytesMax() {
         return choice == Choice.DEFAULT && !isNewData ? 0 : youngBytes;
     }

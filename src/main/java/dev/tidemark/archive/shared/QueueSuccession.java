@@ -10,13 +10,14 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 
 /**
- * Prepares a shard's shared queue for its next owner. The queue is a copy from the tier, and Redis knows what came after that copy: a stream
- * leaves Redis only when the tier has its newest entry. All calls block, and come before anybody uses the streams.
+ * Brings a shard's shared queue up to date for a new owner. The queue is a copy from the tier, and Redis has every
+ * later change: a stream leaves Redis only when the tier has its newest entry. All calls block, and must precede any
+ * use of the streams.
  */
 public final class QueueSuccession {
     private final SharedQueue queue;
 
-    /** Writes an entry that says nothing. Once the tier has that, no late upload of an earlier owner counts. */
+    /** Writes an empty entry. Once the tier has that entry, late uploads of earlier owners are ignored. */
     public QueueSuccession(SharedQueue queue) {
         this.queue = queue;
         if (queue.inTier().entries() != null && queue.log().end() > 0) {
@@ -69,7 +70,7 @@ public final class QueueSuccession {
         return folders;
     }
 
-    /** Of two streams with one name, the newer one stays. */
+    /** Adds a stream that the queue lacks. If another stream has the same name, the newer one stays. */
     private void add(
             StreamRecord record,
             StreamSettings defaults,

@@ -12,16 +12,22 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** The work that a shared queue does by itself: extends the index, drops the entries of streams that have moved, and compacts. Calls may block. */
+/**
+ * The background work of a shared queue: extends the index, drops the rows of streams that have become direct, and
+ * compacts. Calls may block.
+ */
 public final class QueueUpkeep {
     private static final Logger LOG = LoggerFactory.getLogger(QueueUpkeep.class);
 
     /** Spare bytes below which a compaction removes the files one by one. That costs a search and an upload for each file. */
     static final long SHORT_BYTES = 256L << 20;
 
-    /** On a full disk, a compaction is worth it for this part of a file. */
+    /** On a nearly full disk, a compaction begins once the outdated bytes exceed a file's size divided by this. */
     static final int FILE_PART = 16;
-    /** So many joins cost as much as a file of copied bodies. Without this weight, small streams would be joined after each piece. */
+    /**
+     * Number of joins that cost as much as copying a file of bodies. Without this weight, small streams would be joined
+     * after each piece.
+     */
     private static final int JOINS_A_FILE = 4_096;
 
     private final SharedQueue queue;
@@ -32,13 +38,13 @@ public final class QueueUpkeep {
     /** The last entry of the newest compaction. */
     volatile long compactedThrough;
 
-    /** Of the one thread that tends the queue. */
+    /** The running compaction. Used only by the thread that calls {@link #tend}. */
     private @Nullable Compaction compaction;
 
     private final CompactionPace pace;
-    /** The clock at the last look for a due compaction. */
+    /** Wall-clock time of the last check for a due compaction. */
     private long lookedMs;
-    /** True if memory knows more than the files. */
+    /** True if a compaction was requested, for example because the rows have changes that the files lack. */
     private volatile boolean needsCompaction;
 
     // Numbers of compactions: the last that began, the last that was complete, and the last before a sweep.
@@ -59,7 +65,7 @@ public final class QueueUpkeep {
         return queue.hasLostEvents.getAndSet(false);
     }
 
-    /** Finds out whether files were lost. Blocks. */
+    /** Verifies the queue's files, so that lost ones are noticed. Blocks. */
     public void prove() {
         long unused = queue.log().prove();
     }
@@ -69,7 +75,10 @@ public final class QueueUpkeep {
         return queue.exists() ? queue.log().bytes() : 0;
     }
 
-    /** Notes that retention has removed events which outdated entries may still have. */
+    /**
+     * Records that retention has pruned events which outdated entries may still hold, so that a compaction removes them
+     * in time.
+     */
     void pruned() {
         if (queue.hasPieces() && queue.writer().locked(() -> rows.removedMs == Long.MAX_VALUE)) {
             var unused = queue.writer().later(Change.of(Head.of(Head.Kind.MARK).gone(queue.wallMs())));
@@ -95,7 +104,7 @@ public final class QueueUpkeep {
         return row != null && !row.isYoung();
     }
 
-    /** Has the files brought up to what memory knows. */
+    /** Requests a compaction, which writes the rows' current state to the files. */
     void compactSoon() {
         needsCompaction = true;
     }
@@ -121,8 +130,10 @@ public final class QueueUpkeep {
     /**
      * Does a bounded part of the work.
      *
-     * @param copied gives the position up to which the tier has a folder, and the queue itself; {@link Position#MAX} if nothing waits for it
-     * @param spareBytes room on the disk beyond that which appends and folds need; negative if some is lacking
+     * @param copied returns the position up to which the tier has a folder; {@link Position#MAX} if nothing waits for
+     *     the tier
+     * @param queueCopied that position for the queue itself
+     * @param spareBytes free disk space beyond the needs of appends and folds; negative if some is lacking
      * @return true if there is more to do at once
      */
     public boolean tend(Function<StreamId, Position> copied, Position queueCopied, long spareBytes) {
@@ -133,7 +144,7 @@ public final class QueueUpkeep {
             dropMoved(copied);
             extendIndex();
             if (rows.hasBuried) {
-                // The events of a deleted stream go on time, also if Redis is away and its tombstone stays.
+                // Remove a deleted stream's events on time, even if its tombstone stays because Redis is unreachable.
                 rows.hasBuried = false;
                 rows.removedMs = Math.min(rows.removedMs, wallMs.getAsLong());
             }
@@ -162,7 +173,7 @@ public final class QueueUpkeep {
                         .toList());
     }
 
-    /** True if one was due. */
+    /** Begins a compaction if one is due, and then returns true. */
     private boolean beginCompaction(long spareBytes) {
         if (queue.log().usedCopy.get()) {
             needsCompaction = true;
@@ -182,7 +193,10 @@ public final class QueueUpkeep {
         return true;
     }
 
-    /** A clock that was set back, while this process ran or before, must not put an erasure off. */
+    /**
+     * True if removed events have waited long enough for a compaction. A clock that was set back, during this process
+     * or before it, doesn't prolong the wait.
+     */
     private boolean isErasureDue() {
         long nowMs = wallMs.getAsLong();
         long setBackMs = Math.max(0, lookedMs - nowMs);

@@ -12,8 +12,9 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Inflated blocks of the shared queue that readers have needed lately. A block has the pieces of about a hundred streams, and readers of a
- * fleet come to all of them. Proofs and checks never look here, because they must see the disk. Any thread.
+ * A cache of decompressed blocks of the shared queue. A block has the pieces of about a hundred streams, and a client
+ * that reads many streams needs all of them. Verification never uses this cache, because it must see the disk. Any
+ * thread.
  */
 final class RecentBlocks {
     private static final int FIXED_BYTES = 200;
@@ -70,7 +71,7 @@ final class RecentBlocks {
         return block == null ? null : block.getValue().find(entry);
     }
 
-    /** Keeps the entries of one excerpt, and gives one of them. */
+    /** Caches the entries of one excerpt, and returns the bytes of {@code entry}; null if the excerpt lacks it. */
     @Nullable
     ByteBuffer add(List<PayloadRead.Payload> block, long entry) {
         if (block.isEmpty()) {

@@ -15,10 +15,10 @@ import java.util.stream.LongStream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The body and the pieces of a stream at one moment. Reads them as one archive. Parts that can't be read become a loss if an event follows
- * them; else the archive ends early. Immutable, and blocks while it reads.
+ * The body and the pieces of a stream at one moment, which {@link #load} reads as one archive. An unreadable part
+ * becomes a loss if an event follows it. Otherwise the archive ends early. Immutable; reads block.
  *
- * @param pieces their entries, rising
+ * @param pieces the entry numbers of the pieces, ascending
  */
 @SuppressWarnings("ArrayRecordComponent") // nobody compares these
 record RecentPart(Generation generation, Summary summary, long[] pieces) {
@@ -29,7 +29,7 @@ record RecentPart(Generation generation, Summary summary, long[] pieces) {
      * @param lacksParts true if an entry couldn't be read
      */
     record Loaded(ArchiveTotals start, SmallArchive archive, boolean isAll, boolean lacksParts) {
-        /** True if unreadable entries have taken events that a summary counts. */
+        /** True if unreadable entries held events that the summary counts. */
         boolean lacksEvents(Summary of) {
             return lacksParts
                     && (of.isBeyond(archive.totals())
@@ -37,7 +37,10 @@ record RecentPart(Generation generation, Summary summary, long[] pieces) {
         }
     }
 
-    /** Their numbers, rising in the order of the events. A body may have a higher number than its pieces. */
+    /**
+     * The entry numbers of body and pieces, in the order of their events. A body may have a higher number than the
+     * pieces after it.
+     */
     long[] entries() {
         long body = summary.parts().body();
         return body == 0
@@ -46,12 +49,12 @@ record RecentPart(Generation generation, Summary summary, long[] pieces) {
     }
 
     /**
-     * Reads the parts from the newest to the oldest that is needed.
+     * Reads the parts from the newest back to the oldest that is needed.
      *
-     * @param floor totals of what isn't needed in any case
-     * @param isEnough gets the totals before each part
-     * @param excerpts gives the content of an entry; null if that can't be read
-     * @param use prepares the splice
+     * @param floor the totals of the events that aren't needed in any case
+     * @param isEnough receives the totals before each part, and returns true to stop there
+     * @param excerpts returns the content of an entry; null if that can't be read
+     * @param use configures the splice
      */
     Loaded load(
             ArchiveTotals floor,
@@ -84,7 +87,7 @@ record RecentPart(Generation generation, Summary summary, long[] pieces) {
         }
         start = start == null ? floor : start;
         SmallArchive archive = splice(start, parts, use);
-        // Lost events that no event follows are searched for in the live log, so no loss may account for them yet.
+        // The fold will search the live log for lost events at the end, so they must not be recorded as a loss yet.
         while (lacksParts && archive.totals().last.isBefore(summary.last()) && endsWithoutEvent(parts)) {
             parts.removeLast();
             archive = splice(start, parts, use);
@@ -92,7 +95,10 @@ record RecentPart(Generation generation, Summary summary, long[] pieces) {
         return new Loaded(start, archive, start.lastOrdinal(0) <= floor.lastOrdinal(0), lacksParts);
     }
 
-    /** Puts outdated parts before the others. Events beyond the summary's end are written off, and stay so. */
+    /**
+     * Adds the substitutes of an unreadable body before the other parts. Skips parts beyond the summary's end, whose
+     * events already count as lost.
+     */
     private void standIn(List<byte[]> outdated, Deque<byte[]> parts) {
         for (int i = outdated.size() - 1; i >= 0; i--) {
             SmallArchive part = SmallArchive.of(generation, outdated.get(i));

@@ -23,8 +23,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Brings the folders that a start has found together with the rows of the shared queue. A kill may have come between a write of the one and
- * of the other, and a tier has copies of different ages. All calls block, and come before anybody uses the streams.
+ * Reconciles the folders found at a start with the rows of the shared queue. They can disagree: a kill may have come
+ * between the two writes, and the tier's copies have different ages. All calls block, and must precede any use of the
+ * streams.
  */
 public final class Reunion {
     private static final Logger LOG = LoggerFactory.getLogger(Reunion.class);
@@ -35,7 +36,10 @@ public final class Reunion {
         this.queue = queue;
     }
 
-    /** The listing without the queue's own folders, and without those whose rows decide. The queue's tombstones are among the unfinished ones. */
+    /**
+     * Returns the listing without the queue's own folders, and without the folders of young streams. The queue's
+     * tombstones are added to the unfinished deletions.
+     */
     public StreamRecords.Listing of(StreamRecords.Listing found) {
         List<StreamRecord> streams = new ArrayList<>();
         List<StreamRecord> unfinished = new ArrayList<>(found.unfinished());
@@ -60,9 +64,10 @@ public final class Reunion {
     }
 
     /**
-     * Decides between a folder and a row of the same name.
+     * Reconciles a folder with the row of the same name.
      *
-     * @return the record of a direct stream, a tombstone if a newer stream has the name; null if the row decides
+     * @return the record if the stream is direct; a tombstone if it is deleted, or a newer stream has its name; null if
+     *     it is young
      */
     private @Nullable StreamRecord meet(StreamRecord folder) {
         if (queue.catalog().hasTombstone(folder.id())) {
@@ -92,7 +97,10 @@ public final class Reunion {
         return row.is(Mark.DIRECT) ? newer : null;
     }
 
-    /** Opens the folder only if the row may not tell the stream's end. The start fails if that can't be done, because either may have more. */
+    /**
+     * Decides if a stream with both a row and a folder is young or direct. Opens the folder only if it may be ahead of
+     * the row. If the folder can't be opened, the start fails, because either may have the newer events.
+     */
     private void settle(Row row, StreamRecord record) {
         Summary summary = row.summary();
         Base base = summary.base();
@@ -103,7 +111,7 @@ public final class Reunion {
         folder.open();
         attempt(record, () -> new MoveRepair(queue, row, folder).run());
         if (!summary.isBeyond(folder.totals())) {
-            // A row that tells the end stays right until the folder grows, so the stream needn't become direct.
+            // If the marker can't be written, the stream may stay young: its row is right until the folder grows.
             if (attempt(record, () -> queue.moves.noteDirect(row)) || isAhead(folder.totals(), summary)) {
                 queue.moves.becomeDirect(row);
             }
@@ -138,7 +146,9 @@ public final class Reunion {
         return folder.lastOrdinal(0) > summary.count().lastOrdinal() || folder.last.isAfter(summary.last());
     }
 
-    /** Takes the tombstone of a folder. A kill may have kept that from the queue. */
+    /**
+     * Applies a folder's tombstone to the stream's row. A kill may have come before the queue got its own tombstone.
+     */
     private void meetDeleted(StreamId folder) {
         Row row = queue.row(folder);
         if (row != null) {

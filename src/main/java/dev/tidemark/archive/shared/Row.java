@@ -6,8 +6,9 @@ import dev.tidemark.event.id.StreamName;
 import java.util.function.UnaryOperator;
 
 /**
- * All that memory holds of a young stream that nobody uses: its newest {@link Head}, in few bytes. Only {@link Rows} writes. Any thread reads,
- * without a lock. Facts that must agree come from one {@link #state}.
+ * A young stream in memory: its newest {@link Head}, in few bytes. An idle stream has no other state in memory. Only
+ * {@link Rows} writes a row, and any thread reads it without a lock. Take values that must agree from one {@link
+ * #state}.
  */
 final class Row {
     final String name;
@@ -15,7 +16,7 @@ final class Row {
     private final long createdMs;
 
     private volatile RowState state;
-    /** Its place among the times that {@link Rows} keeps, and guarded with those. */
+    /** The time at which the stream is due in the timer queue of {@link Rows}. Guarded by that queue. */
     long dueMs = Long.MAX_VALUE;
 
     Row(Head head) {
@@ -25,7 +26,7 @@ final class Row {
         state = RowState.before(head);
     }
 
-    /** Changes take turns, so that none undoes another. They do no I/O. */
+    /** Applies a change. Changes run one at a time, so that none overwrites another. They must do no I/O. */
     synchronized void change(UnaryOperator<RowState> next) {
         state = next.apply(state);
     }

@@ -8,14 +8,15 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A {@link Row} at one moment. Immutable, arrays included. A fleet has one for each stream, so the fields are few and packed.
+ * A {@link Row} at one moment. Immutable, arrays included. There is one for each young stream, so the fields are few
+ * and packed.
  *
  * @param entry number of the stream's newest entry
- * @param encoded the {@link Summary}; another array after each entry and each loss
- * @param pieces their entries, rising
- * @param watermark W before the newest parts were lost; null unless that was found while the stream is in use
- * @param copiedBefore the position up to which the tier has the stream in an earlier entry; {@link Position#MAX} if that one has all its
- *     events. Null if nothing is known
+ * @param encoded the encoded {@link Summary}; a new array after each entry and each loss
+ * @param pieces the entry numbers of the pieces, ascending
+ * @param watermark W before the newest parts were lost; null unless such a loss was found while the stream is in use
+ * @param copiedBefore the position up to which the tier has the stream through an earlier entry; {@link Position#MAX}
+ *     if that entry has all its events; null if unknown
  * @param marks a bit for each {@link Mark}
  */
 @SuppressWarnings("ArrayRecordComponent") // see hasPartsOf
@@ -31,23 +32,23 @@ record RowState(
         int marks) {
     private static final long[] NO_PIECES = {};
 
-    /** The first three follow the entries. Only memory has the others. */
+    /** The flags of a row. The first three are derived from the entries, and the others exist only in memory. */
     enum Mark {
         /** The summary has a {@link Base}. */
         HAS_BASE,
         /** The newest entry is a tombstone. */
         BURIED,
-        /** The row has left the queue. Its summary stays, for those who still hold the row. */
+        /** The row has left the queue. Its summary stays, for callers that still hold the row. */
         GONE,
-        /** The folder has all events, and takes the folds. The row only waits for the tier. */
+        /** The folder has all events, and folds go there. The row stays only until the tier has the folder. */
         DIRECT,
         /** The end of the recent part was read since the stream was last idle. */
         CHECKED,
         /** A folder was begun. A failed move may have left a part of it, which a start would take for the stream. */
         FOLDER_BEGUN,
-        /** The folder's files may have changed, so the next fold must prove them. */
+        /** The folder's files may have changed, so the next fold must verify them. */
         FOLDER_DOUBTED,
-        /** The stream was deleted with a folder. Its entry goes with the folder's tombstone. */
+        /** The stream had a folder when it was deleted. Its entry is removed together with the folder's tombstone. */
         ENDED_IN_FOLDER,
         /** The queue's files lack the tombstone. */
         LACKS_TOMBSTONE;
@@ -78,7 +79,7 @@ record RowState(
         return kind() == Head.Kind.STREAM || is(Mark.DIRECT);
     }
 
-    /** True if the row tells the stream's end. */
+    /** True if the stream is young: it exists, and its row knows its end. */
     boolean isYoung() {
         return kind() == Head.Kind.STREAM && !is(Mark.DIRECT) && !is(Mark.ENDED_IN_FOLDER);
     }
@@ -115,7 +116,7 @@ record RowState(
         return new RecentPart(generation, summary(), pieces);
     }
 
-    /** The lowest number of the entries that still count; {@link Long#MAX_VALUE} if none does. */
+    /** The lowest number of the entries that this row needs; {@link Long#MAX_VALUE} if it needs none. */
     long oldestEntry() {
         if (is(Mark.GONE)) {
             return Long.MAX_VALUE;
@@ -124,7 +125,11 @@ record RowState(
         return Math.min(Math.min(entry, body == 0 ? entry : body), hasPieces() ? pieces[0] : entry);
     }
 
-    /** @param copiedThrough the tier has the entries up to here */
+    /**
+     * The position up to which the tier has this stream's events.
+     *
+     * @param copiedThrough the last entry that the tier has
+     */
     Position copied(long copiedThrough) {
         return entry <= copiedThrough || Position.MAX.equals(copiedBefore)
                 ? summary().last()
@@ -139,6 +144,8 @@ record RowState(
     }
 
     /**
+     * The state after a new entry.
+     *
      * @param next the head's summary
      * @param interned the head's attributes, as one object for all rows that have them
      */
@@ -166,7 +173,7 @@ record RowState(
         Summary before = summary();
         Summary next = before.cutTo(left);
         Position had = Position.max(before.last(), Objects.requireNonNullElse(watermark, Position.ZERO));
-        // Excerpts that told only of a loss leave nothing to search for.
+        // If the lost excerpts had no events, only records of losses, there is nothing to search for.
         Position searched = had.equals(Position.ZERO) ? null : had;
         return new RowState(
                 entry,

@@ -14,13 +14,16 @@ import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The streams of the shared queue, as its entries tell them, and the one writer of each {@link Row}. One thread at a time applies entries. Any
- * thread reads, sets a mark or reports a loss.
+ * The rows of all streams in the shared queue, built by applying its entries in order. This class is the only writer of
+ * each {@link Row}. One thread at a time applies entries. Any thread may read, set a mark or report a loss.
  */
 final class Rows {
-    /** Most attributes that are kept parsed. */
+    /** Limit for the cache of parsed attributes. */
     static final int PARSED_MAX = 1_000;
-    /** Entries other than pieces that make the queue's upload due at once. Their streams may be waiting to become idle. */
+    /**
+     * After this many entries other than pieces, the queue's upload is due at once, because their streams may be
+     * waiting to become idle.
+     */
     static final int ENTRIES_DUE = 1_000;
 
     final RowsByName byName = new RowsByName();
@@ -34,31 +37,40 @@ final class Rows {
     /** Guarded by itself. */
     private final PriorityQueue<Due> due = new PriorityQueue<>(Comparator.comparingLong(Due::atMs));
 
-    /** The tier has the entries up to here, as far as anybody has asked. */
+    /** The last entry that the tier is known to have. May lag. */
     volatile long copiedThrough;
 
-    /** The tier should get the entries up to here at once: they tell which streams there are, or are many. */
+    /**
+     * The entries up to here should be uploaded at once: they create, change or delete streams, or there are many of
+     * them.
+     */
     volatile long awaitedThrough;
     /** Sum of {@link Summary#folderBytes}. */
     final AtomicLong folderBytes = new AtomicLong();
 
-    // Of the thread that applies entries.
+    // Used only by the thread that applies entries.
     /** Interned. Most entries have the attributes of the one before. */
     private String lastAttributes = "";
 
     private int wholeEntries;
-    /** True if a stream has got a tombstone since somebody has looked. */
+    /** True if a tombstone was applied since the upkeep last checked. */
     boolean hasBuried;
 
-    /** About the bytes of all entries since {@link #beginAnew}, and of those that a compaction would write. */
+    /**
+     * Approximate size of all entries since {@link #beginAnew}. The next field has the size of those that a compaction
+     * would write.
+     */
     long writtenBytes;
 
     long liveBytes;
     /** About the number of streams that have pieces. */
     long withPieces;
-    /** Time of the first removal since then, Unix milliseconds; {@link Long#MAX_VALUE} if there was none. */
+    /**
+     * Time of the first removal since {@link #beginAnew}, in Unix milliseconds; {@link Long#MAX_VALUE} if there was
+     * none.
+     */
     long removedMs = Long.MAX_VALUE;
-    /** The newest entry that couldn't be read, and of which nobody knows the stream; 0 if there is none. */
+    /** The newest unreadable entry whose stream is unknown; 0 if there is none. */
     long doubtedThrough;
 
     void apply(long entry, Head head) {
@@ -109,7 +121,7 @@ final class Rows {
             tombstones.put(row.generation, row);
             byName.remove(row);
         } else if (known == null) {
-            // Only a stream whose creation has failed can still be there.
+            // An earlier row with this name can only be left from a failed creation.
             remove(byName.put(row));
         }
     }
@@ -125,12 +137,14 @@ final class Rows {
         }
     }
 
-    /** Gives a row another head, which the files get later. Comes before anybody uses the streams. */
+    /** Replaces a row's head in memory only. The files get the change later. Must precede any use of the streams. */
     void amend(Row row, Head head) {
         apply(row.state().entry(), head);
     }
 
-    /** Notes that the streams without an entry after {@link #doubtedThrough} may have had events up to a position. */
+    /**
+     * Records that each stream without an entry after {@link #doubtedThrough} may have lost events up to a position.
+     */
     void doubt(Position through) {
         for (Row row : streams()) {
             row.change(now -> now.entry() < doubtedThrough ? now.doubted(through) : now);
@@ -145,17 +159,20 @@ final class Rows {
         row.change(now -> now.with(mark, false));
     }
 
-    /** Notes that the parts of a state can be read only up to some totals. Does nothing if the row has other parts by now. */
+    /**
+     * Records that a stream's parts can be read only up to the totals {@code left}. Does nothing if the row's parts
+     * have changed since {@code seen}.
+     */
     void lose(Row row, RowState seen, ArchiveTotals left) {
         row.change(now -> now.hasPartsOf(seen) ? now.cutTo(left) : now);
     }
 
-    /** Saves memory before a time without use. */
+    /** Drops the state that an idle stream doesn't need. */
     void rest(Row row) {
         row.change(now -> now.atRest(copiedThrough));
     }
 
-    /** Forgets what the entries so far have cost, because a compaction writes all streams anew. */
+    /** Resets the counts that trigger a compaction, because one has just begun. */
     void beginAnew() {
         writtenBytes = 0;
         removedMs = Long.MAX_VALUE;
@@ -164,20 +181,20 @@ final class Rows {
         }
     }
 
-    /** The stream of that name, also if it has just got a folder. */
+    /** The row of the stream with this name, even if that stream has just become direct. */
     @Nullable
     Row find(String name) {
         return byName.find(name);
     }
 
-    /** The row of an incarnation, or its tombstone. */
+    /** The row of one generation of a stream, or its tombstone. */
     @Nullable
     Row find(String name, long generation) {
         Row row = byName.find(name);
         return row != null && row.generation == generation ? row : tombstones.get(generation);
     }
 
-    /** In no order. */
+    /** The rows without the tombstones, in no particular order. */
     Collection<Row> streams() {
         return byName.all();
     }

@@ -12,8 +12,9 @@ import java.util.concurrent.ConcurrentSkipListMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The rows of living streams. Look-ups go by hash. Only lists need the order of the names, which costs several times as much, so a start
- * reads the queue without it. One thread at a time changes the rows, and another may sort them meanwhile; any thread reads.
+ * The rows of existing streams, by name. Look-ups use a hash map. Only listings need the names in order, which costs
+ * several times as much, so a start loads the queue unsorted. One thread at a time changes the rows, and another may
+ * sort them meanwhile. Any thread reads.
  */
 final class RowsByName {
     /** Journals are always kept in order, because groups need them right after a start. */
@@ -22,7 +23,7 @@ final class RowsByName {
     private final Map<String, Row> byHash = new ConcurrentHashMap<>();
     private final ConcurrentSkipListMap<String, Row> inOrder = new ConcurrentSkipListMap<>();
 
-    /** True from the moment when changes must go into the order too. */
+    /** True once sorting has begun. Changes must then go into the sorted map too. */
     private volatile boolean keepsOrder;
 
     private volatile boolean isSorted;
@@ -32,12 +33,12 @@ final class RowsByName {
         return byHash.get(name);
     }
 
-    /** In no order. */
+    /** All rows, in no particular order. */
     Collection<Row> all() {
         return byHash.values();
     }
 
-    /** Gives the row that had the name before. */
+    /** Adds a row, and returns the row that had its name before. */
     @Nullable
     Row put(Row row) {
         Row before = byHash.put(row.name, row);
@@ -57,7 +58,7 @@ final class RowsByName {
         inOrder.remove(row.name, row);
     }
 
-    /** Brings the rows into order, unless they are. Takes some microseconds for each. */
+    /** Fills the sorted map, unless that is done. Takes a few microseconds for each row. */
     synchronized void sort() {
         if (isSorted) {
             return;
@@ -75,7 +76,12 @@ final class RowsByName {
         isSorted = true;
     }
 
-    /** @throws Problem until the rows are sorted, unless the name is that of a journal. Then the names after the journals may be missing */
+    /**
+     * The names from {@code first} on, in order. Journals can be listed before the rows are sorted, but the names after
+     * them may then be missing.
+     *
+     * @throws Problem if the rows aren't sorted yet, and {@code first} isn't the name of a journal
+     */
     Iterator<String> namesFrom(String first) {
         if (!isSorted && !isJournal(first)) {
             throw Problem.unavailable(

@@ -30,15 +30,24 @@ import java.util.concurrent.Executor;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
-/** The shared queue in a data directory: finds or makes its two folders, and gives streams theirs. All calls block. */
+/**
+ * The shared queue's files in a data directory. Opens or creates the queue's two folders, for entries and index, and
+ * manages the folders of young streams. All calls block.
+ */
 public final class SharedFiles implements Folders {
-    /** Name of the file in the data directory that tells that there is a shared queue. The archive may lie on another disk. */
+    /**
+     * Name of the marker file in the data directory which says that a shared queue exists. It reveals a missing queue,
+     * because the archive may lie on another disk.
+     */
     static final String NEEDED = "needs-shared-queue";
 
-    /** Name of the file that tells that a data directory began with a release that knows format 8. */
+    /** Name of the marker file which says that a data directory was created by a release that knows format 8. */
     public static final String NEW_DATA = "new-data";
 
-    /** Stands for the damaged files that compactions remove. Health and checks name it like any file that was put aside. */
+    /**
+     * Name of the marker file that remains when a compaction removes damaged files. Health and checks report it like
+     * any file that was put aside.
+     */
     private static final String LOSS_NOTE = "earlier" + RollFiles.SUFFIX + ArchiveFolder.DAMAGED;
 
     /** The settings of both folders. */
@@ -74,7 +83,11 @@ public final class SharedFiles implements Folders {
         return open(found, ofNew, wanted, worker, queue -> Optional.empty());
     }
 
-    /** @param copies gives the copy of a queue in the tier */
+    /**
+     * Opens the queue, with the tier as a fallback for entries that the disk lacks.
+     *
+     * @param copies returns a queue's copy in the tier
+     */
     public Opened open(
             Collection<StreamRecord> found,
             Generation ofNew,
@@ -126,7 +139,10 @@ public final class SharedFiles implements Folders {
         return new Opened(queue, List.of(entries, index));
     }
 
-    /** A file that the tier can't replace stops the start, because the first use of its streams would make their loss final. */
+    /**
+     * Fails the start if a file of the queue is missing and the tier can't replace it. The first use of its streams
+     * would make their loss final.
+     */
     private void lookForAbsentFiles(SharedQueue queue, StreamRecord entries, StreamRecord index, boolean areNeeded)
             throws IOException {
         Path folder = archives.stream(entries).path();
@@ -140,7 +156,10 @@ public final class SharedFiles implements Folders {
         }
     }
 
-    /** Leaves a file that makes health warn. The damaged file can't stay for that, because it may have deleted streams. */
+    /**
+     * Writes a marker file that causes a health warning. The damaged file itself can't stay as the evidence, because it
+     * may hold deleted streams.
+     */
     public static void noteLoss(Path folder) throws IOException {
         Disk.replace(
                 folder.resolve(LOSS_NOTE),
@@ -159,7 +178,8 @@ public final class SharedFiles implements Folders {
     }
 
     /**
-     * Notes format 8 in the queue's record, and makes the queue if it doesn't exist. The tier gets its mark from that record.
+     * Stores format 8 in the queue's record, and creates the queue if it doesn't exist. The tier's format marker is
+     * derived from that record.
      *
      * @param own see {@link Opened}
      */
@@ -176,7 +196,10 @@ public final class SharedFiles implements Folders {
         }
     }
 
-    /** Lets the default of {@code archive.young_bytes} be {@code auto} in a data directory, which no earlier release has used. */
+    /**
+     * Marks a data directory that no earlier release has used, so that {@code archive.young_bytes} defaults to {@code
+     * auto} there.
+     */
     public static void markNew(DataDirectory data) throws IOException {
         Disk.replace(
                 data.path().resolve(NEW_DATA), "In this directory, archive.young_bytes is auto by default.\n", true);

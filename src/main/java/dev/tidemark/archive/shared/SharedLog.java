@@ -35,26 +35,29 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The entries of the shared queue on disk. They are the events of an ordinary archive, so torn ends, damage, checks and the copy in the tier
- * are as in any stream. An entry's number is the time of its id, and means no time: an "hour" of numbers is a file.
+ * The entries of the shared queue on disk. They are stored as the events of an ordinary archive, so torn ends, damage,
+ * checks and the copy in the tier need no code of their own. An entry's number is stored as the milliseconds of its id,
+ * but isn't a time. So one "hour" of numbers is one file.
  *
- * <p>A second archive, the index, has the heads alone under the same numbers. A start reads only that, and the entries after its end.
- * The index also tells which streams a damaged entry held. It follows a little later, and is made anew if it is missing.
+ * <p>A second archive, the index, has only the heads, under the same numbers. A start reads the index, and then the
+ * entries after its end. The index also shows which streams a damaged entry held. It lags a little, and is rebuilt if
+ * it is missing.
  *
- * <p>An entry that the disk lacks is read from the {@link QueueCopy}. It counts as lost only if that is known to lack it too.
+ * <p>An entry that the disk lacks is read from the {@link QueueCopy} in the tier. It counts as lost only if the copy is
+ * known to lack it too.
  *
- * <p>All calls block. One thread at a time, but for {@link #excerpts} and the figures.
+ * <p>All calls block. One thread at a time, except for {@link #excerpts} and the methods that return numbers and sizes.
  */
 final class SharedLog {
     private static final String TYPE = "application/octet-stream";
     static final int PAGE_ENTRIES = 2_048;
     private static final int PAGE_BYTES = 1 << 20;
-    /** Number of entries by which a copy is told from that of another history. */
+    /** Number of newest entries that are compared to decide if the tier's copy comes from this queue. */
     static final int COMPARED_ENTRIES = 256;
 
     private static final byte[] NO_EXCERPTS = new byte[0];
 
-    /** Takes entries in their order. */
+    /** Receives entries in order. */
     interface Taker {
         /** @param excerpts the rest of the entry; valid during the call */
         void take(long entry, Head head, ByteBuffer excerpts);
@@ -64,7 +67,7 @@ final class SharedLog {
     private final ArchiveAppender entries;
     private final ArchiveAppender index;
     private final long fileBytes;
-    /** The highest number that was given. Numbers of failed writes aren't given again. */
+    /** The highest entry number that was assigned. Numbers of failed writes aren't reused. */
     private long given;
     /** The highest number that was written. */
     private volatile long written;
@@ -146,7 +149,10 @@ final class SharedLog {
 
     // ---- reading
 
-    /** Gives the heads of all entries. Entries that neither archive has come as {@link Head.Kind#DOUBT}. */
+    /**
+     * Opens both archives, and passes on the heads of all entries. Entries that can't be read anywhere are passed as
+     * {@link Head.Kind#DOUBT}.
+     */
     void load(Taker to) {
         entries.open();
         index.open();
@@ -160,7 +166,7 @@ final class SharedLog {
         return written;
     }
 
-    /** Gives the heads of some entries, from the index where that has them. Any thread. */
+    /** Passes on the heads of a range of entries, from the index where possible. Any thread. */
     void heads(long after, long through, Taker to) {
         long done = Math.max(after, Math.max(pruned(entries), pruned(index)));
         long indexed = Math.min(through, indexed());
@@ -176,7 +182,7 @@ final class SharedLog {
         return uploaded != null && uploaded.through().ms() >= Math.min(through, written);
     }
 
-    /** True if the copy has all entries of a file that is gone. A later file tells where those ended. */
+    /** True if the copy has all entries of a missing file. The next file's waypoint shows where those entries ended. */
     boolean isAbsentFileCopied(int cycle) {
         Position before = at(RollFiles.HOURLY.startMs(cycle) - 1);
         long fileEnd = RollFiles.HOURLY.last(cycle).ms();
@@ -217,7 +223,7 @@ final class SharedLog {
         }
     }
 
-    /** Gives some entries, and returns the number up to which that was done. */
+    /** Passes on one page of entries, and returns the number up to which the range is covered. */
     long read(long after, long through, Taker to) {
         Lack doubt = (from, last) -> to.take(last, Head.of(Head.Kind.DOUBT), ByteBuffer.wrap(NO_EXCERPTS));
         return page(entries, after, through, to, (from, last) -> readCopy(from, last, notingUse(to), doubt));
@@ -241,7 +247,7 @@ final class SharedLog {
         }
     }
 
-    /** Deals with the entries in a range, which can't be read. */
+    /** Handles a range of entries that can't be read. */
     private interface Lack {
         void between(long after, long through);
     }
@@ -347,7 +353,9 @@ final class SharedLog {
                 : excerpts(new long[] {entry}).get(entry);
     }
 
-    /** The same, and maybe from memory. That proves nothing about the disk. */
+    /**
+     * Like {@link #excerpts(long)}, but may use the cache. So a result doesn't show that the disk still has the entry.
+     */
     byte @Nullable [] excerptsForReaders(long entry) {
         ByteBuffer bytes = recent.find(entry);
         return bytes != null && Head.skip(bytes) ? rest(bytes) : excerpts(entry);
@@ -368,19 +376,19 @@ final class SharedLog {
         return rest;
     }
 
-    /** Makes sure that the files are those that were written, and gives their {@link #end}. Any thread. */
+    /** Verifies that the files are still those that were written, and returns their {@link #end}. Any thread. */
     long prove() {
         return entries.prove().ms();
     }
 
-    /** True if the last proofs leave it open whether an entry is there. No I/O; any thread. */
+    /** True if an entry may be lost, judging by the last verification. No I/O; any thread. */
     boolean mayLack(long entry) {
         return entry > end() || (entry > 0 && entry <= lostThrough);
     }
 
     // ---- writing
 
-    /** Lets the next entry begin a file. Gives the highest number before that file. */
+    /** Makes the next entry begin a new file. Returns the highest number before that file. */
     long roll() {
         given = fileEnd(given);
         return given;
@@ -397,7 +405,7 @@ final class SharedLog {
         return end.ms();
     }
 
-    /** Gives the first of some numbers in a row, which lie in one file. */
+    /** Assigns {@code count} consecutive entry numbers within one file, and returns the first. */
     long take(int count) {
         long indexBytes = indexed() > beforeFileOf(end()) ? index.newestFileBytes() : 0;
         boolean full = entries.newestFileBytes() + indexBytes >= fileBytes
@@ -409,12 +417,12 @@ final class SharedLog {
         return given - count + 1;
     }
 
-    /** Writes and forces entries, whose numbers {@link #take} gave. */
+    /** Writes and fsyncs entries under numbers from {@link #take}. */
     void write(long first, List<byte[]> all) {
         long end = prove();
         long ordinal = entries.lastOrdinal(0);
         if (end < written) {
-            // Files were lost. A start without the index must know that.
+            // Files were lost. Record that, because a start without the index must notice it too.
             lostThrough = written;
             ordinal++;
             entries.appendMissing(0, new OrdinalRange(ordinal, ordinal), true, at(end), at(written));
@@ -479,9 +487,10 @@ final class SharedLog {
     }
 
     /**
-     * Removes the files up to a number that ends a file. The entries go last, so that a start after a kill sees that some are left.
+     * Removes the files up to an entry number that ends a file. The index is pruned before the entries, so that a start
+     * after a kill notices the unfinished removal.
      *
-     * @return false if some stay, as a file does that ends with the record of a loss
+     * @return false if some files stay, such as one that ends with the record of a loss
      */
     boolean prune(long through) {
         for (ArchiveAppender archive : List.of(index, entries)) {

@@ -19,19 +19,20 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The queue that young streams share, with their records and the recent parts of their archives. A stream costs no file here, and many changes
- * share one force. Memory holds a {@link Row} for each stream. {@link YoungArchive} joins that with the stream's folder.
+ * The queue that young streams share. It holds their records and the recent parts of their archives. A stream needs no
+ * file of its own here, and many changes share one fsync. Memory holds a {@link Row} for each stream. {@link
+ * YoungArchive} presents the recent part and the stream's folder as one archive.
  *
- * <p>This class has the format and the archives. Each other job has a part: {@link #catalog}, {@link #changes}, {@link #moves}, {@link #upkeep}
- * and {@link #inTier}. Any thread.
+ * <p>This class tracks the queue's format and hands out the archives. The other jobs are in {@link #catalog}, {@link
+ * #changes}, {@link #moves}, {@link #upkeep} and {@link #inTier}. Any thread.
  */
 public final class SharedQueue {
     private static final Logger LOG = LoggerFactory.getLogger(SharedQueue.class);
-    /** Name of the file that has the note of an adopted stream, once that has a folder. */
+    /** Name of the file in an adopted stream's folder that has the saved state of its key. */
     public static final String NOTE_FILE = "key.json";
     /** A stream with a larger recent part becomes direct. */
     static final int BYTES_CEILING = 1 << 20;
-    /** A start doesn't wait until more streams than these are sorted. */
+    /** With more streams than this, a start doesn't wait for their names to be sorted. */
     static final int SORTED_AT_START_MAX = 20_000;
 
     final Rows rows = new Rows();
@@ -64,7 +65,7 @@ public final class SharedQueue {
         upkeep = new QueueUpkeep(this, options);
     }
 
-    /** Stands for the queue where there is none. It takes no stream. */
+    /** Returns a placeholder for a shard without a queue. It accepts no stream. */
     public static SharedQueue none(Folders folders, QueueOptions options) {
         SharedQueue none = new SharedQueue(null, folders, options, Runnable::run, () -> 0);
         none.catalog.sortNames();
@@ -72,10 +73,11 @@ public final class SharedQueue {
     }
 
     /**
-     * A queue that is empty and takes no stream until it is loaded and admitted. Its archives needn't be there yet.
+     * Creates a queue that is empty, and accepts no stream until it is loaded and admitted. Its archives needn't exist
+     * yet.
      *
-     * @param entries an archive that rolls hourly
-     * @param index another one
+     * @param entries the archive for the entries, which rolls hourly
+     * @param index the archive for the heads, which rolls hourly too
      * @param worker writes for callers that don't block
      */
     public static SharedQueue over(
@@ -91,9 +93,9 @@ public final class SharedQueue {
     }
 
     /**
-     * Reads the entries. Blocks; called once.
+     * Reads the entries. Blocks; call this only once.
      *
-     * @param idsBelowMs earlier processes gave no id from this time on; ids may be ahead of the clock
+     * @param idsBelowMs earlier processes assigned no id at or after this time; ids may be ahead of the clock
      */
     public void load(long idsBelowMs) {
         log().load((entry, head, excerpts) -> {
@@ -118,7 +120,10 @@ public final class SharedQueue {
         return exists;
     }
 
-    /** Damage that the index doesn't explain may have taken later events of any stream that has no newer entry. */
+    /**
+     * Marks possible losses after damage that the index can't attribute. Any stream without a newer entry may have lost
+     * events.
+     */
     private void doubt(long idsBelowMs) {
         if (rows.doubtedThrough > 0) {
             LOG.error(
@@ -164,7 +169,7 @@ public final class SharedQueue {
         return options.bytesMax();
     }
 
-    /** Set before anybody uses the streams. */
+    /** Sets the shard's callbacks. Must precede any use of the streams. */
     public void host(QueueHost shard) {
         host = shard;
     }
@@ -173,7 +178,11 @@ public final class SharedQueue {
         return host;
     }
 
-    /** @param pause runs a task on any thread, after the time in which folds gather for one force */
+    /**
+     * Sets the delay during which folds gather for one shared fsync.
+     *
+     * @param pause runs a task on any thread, after that delay
+     */
     public void pauseRounds(Executor pause) {
         writer().rounds = round -> pause.execute(() -> worker.execute(round));
     }
@@ -191,7 +200,11 @@ public final class SharedQueue {
 
     // ---- streams
 
-    /** @param is false while a node may live that doesn't know shared queues. Until then the queue takes no stream */
+    /**
+     * Allows or forbids new streams in the queue.
+     *
+     * @param is false while a node may be running that doesn't know shared queues
+     */
     public void admit(boolean is) {
         isAdmitted = is;
     }
@@ -200,7 +213,7 @@ public final class SharedQueue {
         return isAdmitted;
     }
 
-    /** Lets the queue write format 8, with which all places are marked by now. */
+    /** Lets the queue write format 8. The caller has already marked that format everywhere that needs it. */
     public void beginPieces() {
         hasPieces = true;
     }
@@ -277,7 +290,10 @@ public final class SharedQueue {
         return head;
     }
 
-    /** A young stream loses its archive with the tombstone, a moment before the rest of the server knows of the deletion. */
+    /**
+     * The error for a deleted stream. A young stream's archive fails from its tombstone on, a moment before the rest of
+     * the server knows of the deletion.
+     */
     static Problem deleted(StreamId stream) {
         return Problem.noStream(stream.name());
     }

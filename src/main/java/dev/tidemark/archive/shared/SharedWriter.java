@@ -23,13 +23,13 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Writes changes of young streams. All that wait go into one write with one force, and only then into their {@link Rows}. Any thread may ask
- * for a change; whoever calls {@link #flush} writes for all.
+ * Writes the changes of young streams in batches, called <i>rounds</i>. A round is one write with one fsync, and only
+ * then updates the {@link Rows}. Any thread may submit a change. The thread that calls {@link #flush} writes for all.
  */
 final class SharedWriter {
     static final int ROUND_ENTRIES = 4_096;
     static final int ROUND_BYTES = 4 << 20;
-    /** Bytes of folds that may wait for their round. */
+    /** Limit for the bytes of the folds that wait for their round. */
     static final int FOLDS_BYTES_MAX = 16 << 20;
 
     private static final byte[] NO_EXCERPTS = new byte[0];
@@ -59,7 +59,7 @@ final class SharedWriter {
         rounds = worker;
     }
 
-    /** Has a change written soon. Changes are written in the order of these calls. */
+    /** Queues a change for a worker to write soon. Changes are written in the order of these calls. */
     CompletableFuture<Void> later(Change change) {
         waiting.add(change);
         if (asked.compareAndSet(false, true)) {
@@ -71,7 +71,7 @@ final class SharedWriter {
         return change.done();
     }
 
-    /** Has a fold written with the next round. Blocks only if very much waits. */
+    /** Queues a fold for the next round. Blocks only if the waiting folds exceed {@link #FOLDS_BYTES_MAX}. */
     ArchiveAppender.Force inNextRound(Change fold) {
         boolean isFull;
         boolean asks;
@@ -106,7 +106,10 @@ final class SharedWriter {
         var unused = later(fold);
     }
 
-    /** The order of generations makes the pieces that a join reads together neighbours. */
+    /**
+     * Writes the waiting folds in the order of their generations. A compaction uses the same order, so it reads
+     * neighbouring pieces.
+     */
     private void writeFolds() {
         List<Change> round;
         synchronized (folds) {
@@ -146,7 +149,7 @@ final class SharedWriter {
         }
     }
 
-    /** Writes all changes that wait now, but for the folds of the next round. Blocks. */
+    /** Writes all waiting changes, except the folds that wait for the next round. Blocks. */
     void flush() {
         Change last = Change.of("", 0, none -> null);
         waiting.add(last);
@@ -164,7 +167,7 @@ final class SharedWriter {
         }
     }
 
-    /** Writes changes of the upkeep before all that wait. Blocks. */
+    /** Writes changes of the upkeep ahead of all waiting changes. Blocks. */
     void first(List<Change> changes) {
         Queue<Change> left = new ArrayDeque<>(changes);
         while (!left.isEmpty()) {
@@ -208,7 +211,10 @@ final class SharedWriter {
         }
     }
 
-    /** The same change, but refused if the disk is too full for its kind. So a fold that doesn't fit holds up no deletion. */
+    /**
+     * Wraps a change so that it fails if the disk is too full for its kind. So a fold that doesn't fit can't block a
+     * deletion in the same round.
+     */
     private Change ifThereIsRoom(Change change, boolean isUpkeep, long leftBytes) {
         if (leftBytes >= DiskReserve.GROWTH_BYTES) {
             return change;

@@ -13,8 +13,9 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The figures of a stream's archive, and the entries that have its recent part. Stored as {@link Fields}; a field that may be missing has a 0
- * or 1 before it. The second line came with format 8, and is there only if the stream has had a piece or has a base.
+ * The totals of a young stream's archive, and the entries that hold its recent part. Stored as {@link Fields}, where an
+ * optional field follows a 0 or 1. The second line belongs to format 8, and is present only if the stream has had a
+ * piece or has a base.
  *
  * <pre>
  *   body | its bytes | folds | first cycle + 1 | last cycle + 1 | first | last | count | has producers | finish | proven through | proven ordinal
@@ -22,8 +23,8 @@ import org.jspecify.annotations.Nullable;
  * </pre>
  *
  * @param base null if the stream has no folder
- * @param provenThrough events up to here existed, or may have; beyond the last one only after a loss
- * @param provenOrdinal the same for ordinals; 0 unless some aren't accounted for
+ * @param provenThrough events up to here existed, or may have; lies beyond the last event only after a loss
+ * @param provenOrdinal the highest ordinal that was archived before a loss; 0 once all are accounted for
  */
 record Summary(Parts parts, End end, @Nullable Base base, Position provenThrough, long provenOrdinal) {
     static final Summary EMPTY = new Summary(Parts.NONE, End.NONE, null, Position.ZERO, 0);
@@ -51,7 +52,11 @@ record Summary(Parts parts, End end, @Nullable Base base, Position provenThrough
             return new Parts(body, bodyBytes, covered, entry, pieceBytes + bytes);
         }
 
-        /** @param joined an earlier state of these parts, whose excerpts the entry has */
+        /**
+         * The parts after a new body.
+         *
+         * @param joined the earlier state of these parts that the body replaces
+         */
         Parts withBody(long entry, int bytes, Parts joined) {
             return new Parts(
                     bytes == 0 ? 0 : entry,
@@ -65,10 +70,10 @@ record Summary(Parts parts, End end, @Nullable Base base, Position provenThrough
     /**
      * The end of the whole archive.
      *
-     * @param folds number of folds since the stream came into the queue
-     * @param firstCycle roll file that a folder would have for the first excerpt
-     * @param lastCycle the same for the last one
-     * @param producersFrom see {@link ProducerBounds}; the same goes for {@code producersThrough}
+     * @param folds number of folds since the stream entered the queue
+     * @param firstCycle the roll file in which a folder would store the first excerpt
+     * @param lastCycle the roll file in which a folder would store the last excerpt
+     * @param producersFrom with {@code producersThrough}, the {@link ProducerBounds}
      * @param finish reason of the finish; null unless the last event is one
      */
     record End(
@@ -96,7 +101,7 @@ record Summary(Parts parts, End end, @Nullable Base base, Position provenThrough
                     finish);
         }
 
-        /** The same stream with other totals. A finish holds only as the last event. */
+        /** This end with other totals. The finish is kept only if the last event is unchanged. */
         End with(ArchiveTotals totals) {
             return totals.lastOrdinal(0) == 0
                     ? NONE
@@ -156,7 +161,7 @@ record Summary(Parts parts, End end, @Nullable Base base, Position provenThrough
         return new Summary(parts, next, base, provenThrough, provenOrdinal);
     }
 
-    /** True if totals lack events or ordinals of this archive. */
+    /** True if this archive has events or ordinals beyond the given totals. */
     boolean isBeyond(ArchiveTotals totals) {
         return totals.last.isBefore(end.last) || totals.lastOrdinal(0) < end.count.lastOrdinal();
     }
@@ -171,19 +176,22 @@ record Summary(Parts parts, End end, @Nullable Base base, Position provenThrough
                 Math.max(end.count.lastOrdinal(), provenOrdinal));
     }
 
-    /** The same archive, if more events up to a position may be lost. Nothing follows a finish. */
+    /**
+     * Returns this summary with a possible loss of later events, up to a position. A finished stream is unchanged,
+     * because nothing follows a finish.
+     */
     Summary doubted(Position through) {
         Position proven = Position.max(Position.max(through, end.last.next()), provenThrough);
         return end.finish != null ? this : new Summary(parts, end, base, proven, provenOrdinal);
     }
 
-    /** True unless events may be lost after the last one. A folder couldn't tell that. */
+    /** True unless events after the last one may be lost. A folder has no way to record such a suspicion. */
     boolean isCertain() {
         return provenOrdinal == 0 && !provenThrough.isAfter(end.last);
     }
 
     /**
-     * The archive after a fold. Its parts are still those before.
+     * The summary after a fold. Its parts are unchanged.
      *
      * @param began the first event of that fold; {@link Position#ZERO} if it had none
      * @param beganCycle cycle of its first excerpt
@@ -191,7 +199,7 @@ record Summary(Parts parts, End end, @Nullable Base base, Position provenThrough
      */
     Summary folded(
             ArchiveTotals totals, Position began, int beganCycle, Position lostThrough, @Nullable String finished) {
-        // The bound of a loss outlasts damage of the excerpt that records it.
+        // Keep the end of a loss in the summary, in case the excerpt that records it is damaged later.
         Position proven = Position.max(provenThrough, lostThrough);
         return new Summary(
                 parts,
@@ -206,7 +214,7 @@ record Summary(Parts parts, End end, @Nullable Base base, Position provenThrough
                 totals.lastOrdinal(0) >= provenOrdinal ? 0 : provenOrdinal);
     }
 
-    /** The stream with this archive, as others see it without an opening. */
+    /** Describes the stream for callers that don't open its archive. */
     YoungStreams.Young of(StreamRecord record) {
         RollFiles files = RollFiles.of(record.fixed().roll());
         Base.Size folder = base == null ? Base.Size.NONE : base.size();

@@ -39,18 +39,22 @@ import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The archive of a stream of one stripe in a shard with a shared queue: a folder, followed by a recent part in the queue. Either may be
- * missing. A fold adds a {@link Piece} to the recent part, and {@link Moves} take that to the folder. While the stream is <b>direct</b>, all
- * calls go to the folder. Nobody who holds this object notices a change between these states.
+ * The archive of a one-stripe stream in a shard with a shared queue: a folder, followed by a recent part in the queue.
+ * Either may be absent. A fold adds a {@link Piece} to the recent part, and {@link Moves} later copies it to the
+ * folder. While the stream is <b>direct</b>, all calls go to the folder. Callers don't notice a change between these
+ * states.
  *
- * <p>Lost newest entries are to the fold what lost files are: W stays, and the live log is searched for the events.
+ * <p>The fold treats lost newest entries like lost files: W stays, and the live log is searched for the events.
  *
- * <p>The state is in the stream's {@link Row}, so there may be many of these objects. Only one of them appends.
+ * <p>The state is in the stream's {@link Row}, so a stream may have many of these objects. Only one of them appends.
  */
 final class YoungArchive implements ArchiveAppender, ArchiveCopy.Source {
-    /** Folds after which a stream leaves the queue if it can't have pieces. Each of them writes all earlier events again. */
+    /**
+     * Number of folds after which a stream that can't use pieces leaves the queue. Each fold of such a stream rewrites
+     * all its earlier events.
+     */
     static final int REWRITES_MAX = 64;
-    /** Small folds in a row with which a direct stream comes back, after a large one. */
+    /** Number of consecutive small folds after which a direct stream returns to the queue. */
     static final int SMALL_FOLDS = 3;
 
     private static final int CHECKPOINT_PIECES = 8;
@@ -58,23 +62,23 @@ final class YoungArchive implements ArchiveAppender, ArchiveCopy.Source {
     private final SharedQueue queue;
     private final StreamId id;
 
-    /** A row, and its summary as it was seen last. */
+    /** A row, with its summary as last decoded. */
     @SuppressWarnings("ArrayRecordComponent") // nobody compares these
     private record Seen(Row row, ArchiveParts parts, byte[] encoded, Summary summary) {}
 
     /** Null until the stream has had a row. */
     private volatile @Nullable Seen seen;
-    /** The folder as it was seen last, for the time after its deletion. */
+    /** The folder's archive as last found, so that calls still have one after the stream's deletion. */
     private volatile @Nullable ArchiveAppender lastFolder;
 
     private volatile @Nullable RollRule rule;
 
-    // Of the thread that appends.
+    // Used only by the thread that appends.
     private @Nullable Piece unforced;
     private boolean writesFolder;
     private int smallFolds = SMALL_FOLDS;
 
-    /** The archive of a stream whose row has had this state. */
+    /** Creates the archive of a young stream. {@code living} is a state of its row from before any deletion. */
     YoungArchive(SharedQueue queue, StreamId id, Row row, RowState living) {
         this.queue = queue;
         this.id = id;
@@ -92,7 +96,10 @@ final class YoungArchive implements ArchiveAppender, ArchiveCopy.Source {
         return new Seen(row, parts, state.encoded(), state.summary());
     }
 
-    /** Null while the stream is direct. After a deletion, the figures stay as they were seen last. */
+    /**
+     * The stream's row with its current summary; null while the stream is direct. After a deletion, the last summary
+     * stays.
+     */
     @SuppressWarnings("ReferenceEquality") // each write makes a new array
     private @Nullable Seen seen() {
         Seen known = seen;
@@ -110,7 +117,7 @@ final class YoungArchive implements ArchiveAppender, ArchiveCopy.Source {
         return known;
     }
 
-    /** A direct stream may have got another row. */
+    /** Looks the row up again, because a direct stream may have got a new one. Null if the stream is still direct. */
     private @Nullable Seen findRow() {
         Row row = queue.row(id);
         if (row == null) {
@@ -138,13 +145,13 @@ final class YoungArchive implements ArchiveAppender, ArchiveCopy.Source {
         return found;
     }
 
-    /** Asks the folder of a direct stream, and else the row. */
+    /** Applies {@code direct} to the folder of a direct stream, and otherwise {@code recent} to the row. */
     private <T> T ask(Function<ArchiveAppender, T> direct, Function<Seen, T> recent) {
         Seen now = seen();
         return now == null ? direct.apply(folder()) : recent.apply(now);
     }
 
-    /** Asks the folder if there is one. */
+    /** Applies a function to the stream's folder, or returns {@code without} if there is none. */
     private <T> T ofFolder(Function<ArchiveAppender, T> folder, T without) {
         Seen now = seen();
         ArchiveAppender found = now == null ? folder() : now.summary.base() == null ? null : queue.findFolder(id);
@@ -161,7 +168,7 @@ final class YoungArchive implements ArchiveAppender, ArchiveCopy.Source {
         return known;
     }
 
-    // ---- figures
+    // ---- positions and sizes
 
     @Override
     public StreamId id() {
@@ -275,7 +282,7 @@ final class YoungArchive implements ArchiveAppender, ArchiveCopy.Source {
 
     // ---- reads
 
-    /** Reads the newest part at the first use, so that the figures tell of its loss. */
+    /** Reads the newest entry at the first use, so that the stream's totals reflect a loss of that entry. */
     @Override
     public void open() {
         Seen now = seen();
@@ -366,13 +373,13 @@ final class YoungArchive implements ArchiveAppender, ArchiveCopy.Source {
     public Position prove() {
         Seen now = seen();
         if (now != null && now.summary.parts().newest() > 0) {
-            // Waits for the force under way.
+            // This waits for a running fsync of the queue.
             long unused = queue.log().prove();
         }
         return proveBeforeFold();
     }
 
-    /** Each write of the queue has its own proof, so this one uses what the last proof has found. */
+    /** Relies on the queue's last verification, because each write of the queue verifies its files anyway. */
     @Override
     public Position proveBeforeFold() {
         unforced = null;
@@ -483,14 +490,17 @@ final class YoungArchive implements ArchiveAppender, ArchiveCopy.Source {
         }
     }
 
-    /** Readers see the events once they are forced. */
+    /** Submits the piece for the queue's next shared fsync. Readers see the events as soon as they are fsynced. */
     @Override
     public Force forceSoon() {
         Change change = forceOrChange();
         return change == null ? Force.DONE : queue.writer().inNextRound(change);
     }
 
-    /** Forces the folder, or gives the change that the queue must force; null if there is none. */
+    /**
+     * Fsyncs a direct stream's folder. For a young stream, returns the change that the queue must write; null if there
+     * is none.
+     */
     private @Nullable Change forceOrChange() {
         Piece piece = unforced;
         unforced = null;
@@ -511,7 +521,7 @@ final class YoungArchive implements ArchiveAppender, ArchiveCopy.Source {
             queue.moves.leave(now.row, excerpts, piece::addTo);
             return null;
         }
-        // A body covers the pieces that a loss has left.
+        // After a loss, a body is written instead of a piece, to replace the pieces that are left.
         if (hasPieces && now.summary.parts().newest() > 0 && now.summary.provenOrdinal() == 0) {
             return Change.ofPiece(now.row, excerpts, piece::addTo);
         }
@@ -527,7 +537,10 @@ final class YoungArchive implements ArchiveAppender, ArchiveCopy.Source {
         return Change.ofBody(now.row, excerpts, piece::addTo);
     }
 
-    /** Only the summary knows of a loss that isn't archived yet, so such a stream stays if it can. */
+    /**
+     * True if the stream must become direct. A stream with a loss that isn't archived yet stays if it can, because only
+     * the summary knows of that loss.
+     */
     private boolean mustLeave(Summary next, int pieceBytes, boolean hasPieces) {
         int bytes = next.parts().bytes() + pieceBytes;
         boolean canMove = hasPieces && !id.generation().isAdopted();
@@ -559,7 +572,7 @@ final class YoungArchive implements ArchiveAppender, ArchiveCopy.Source {
         try {
             next = now == null ? Position.MAX : queue.moves.beforePrune(now.row, olderThan, bytesMax);
         } catch (ArchiveException failure) {
-            // The older files can go without the move, and the disk may need that.
+            // Prune the older files although the move failed, because the disk may need the room.
             var unused = pruneFolder(olderThan, bytesMax, keptMs, through);
             throw failure;
         }

@@ -12,7 +12,10 @@ import java.util.List;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
-/** Checks a stream's folder, if it has one, and then its recent part: that must have what the summary counts, and no ordinal may be missing. */
+/**
+ * Checks a young stream: its folder, if it has one, and then its recent part. The recent part must have all events that
+ * the summary counts, and no ordinal may be missing.
+ */
 final class YoungCheck implements StreamCheck {
     private static final CheckProgress NO_FOLDER =
             new CheckProgress(List.of(), true, 0, 0, 0, 0, Position.ZERO, Position.ZERO);

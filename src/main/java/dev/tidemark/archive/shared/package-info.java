@@ -1,4 +1,42 @@
-/** The queue that young streams share, in the place of a folder for each. */
+/**
+ * The queue that young streams share, so that a small stream needs no files of its own. {@code SharedQueue} is the
+ * entry point.
+ *
+ * <pre>
+ * events         1 ……………… 40 │ 41 … 70 │ 71 … 75 │ 76 … 80
+ * its folder     roll files  │         │         │
+ * shared queue               │  body   │  piece  │  piece
+ *                            ^    ^         ^         ^
+ * row in memory           base  entry 12  entry 31  entry 58
+ * </pre>
+ *
+ * <p>The queue is a log of numbered <b>entries</b>. Each entry has a <b>head</b> with the whole state of one stream,
+ * and may have events. A <b>row</b> is the newest head in memory. Each fold adds a <b>piece</b>. A compaction
+ * <b>joins</b> the pieces and the old <b>body</b> into a new body. Body and pieces are the stream's <b>recent part</b>.
+ * A <b>move</b> copies these events to the folder, and then raises the <b>base</b>, where the recent part begins. A
+ * <b>direct</b> stream folds into its folder, and needs no row.
+ *
+ * <p><b>Reading order.</b> {@code Head} and {@code Summary} are the stored form. {@code SharedWriter} writes entries to
+ * the {@code SharedLog}, and applies them to {@code Rows}. {@code YoungArchive} and {@code ArchiveParts} fold and read.
+ * Then come {@code Moves}, {@code Compaction}, and the reconciliation of folders and rows at a start.
+ *
+ * <p><b>Readers take no lock.</b> A reader uses one immutable {@code RowState}. If an entry is gone and the row has
+ * other parts by then, the read begins again.
+ *
+ * <p><b>Only the newest head counts</b>, so a fold needs no read. All folds of a round share one fsync. Pieces that
+ * were never joined would cost five times the uploads.
+ *
+ * <p><b>The folder wins if both have an event.</b> So a move needs no marker, and may be repeated. The base rises only
+ * to a position that both the verified folder and its copy in the tier have.
+ *
+ * <p><b>A young stream's row knows its end</b>, so a start opens no folder. An entry is fsynced before the first direct
+ * fold. The tier's copies have different ages, so a folder that is ahead of its row makes the stream direct. A folder's
+ * record is written before the row's, and the higher revision counts.
+ *
+ * <p><b>Damage costs as little as possible.</b> An unreadable entry is read from the tier, and an unreadable body from
+ * the parts that it replaced. A compaction then writes the events back. Lost newest parts are folded again from the
+ * live log. Any other missing part becomes a gap, which joins and moves keep.
+ */
 @NullMarked
 @CheckReturnValue
 package dev.tidemark.archive.shared;

@@ -17,7 +17,7 @@ import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** Makes one page of an archive. One thread. */
+/** Reads one page of events from an archive, forward or in reverse. One thread. */
 final class ArchiveRead {
     private static final int EVENTS_AT_FIRST = 1_024;
     private static final int SLAB_AT_FIRST = 64 << 10;
@@ -26,7 +26,7 @@ final class ArchiveRead {
     private final Generation generation;
     private final int stripe;
 
-    /** The room with which a page begins. */
+    /** Initial capacity of a page, in events and in bytes. */
     private int eventsAtFirst = EVENTS_AT_FIRST;
 
     private int slabAtFirst = SLAB_AT_FIRST;
@@ -42,7 +42,10 @@ final class ArchiveRead {
         return new ArchivePage(new ChunkBuilder(generation, stripe).view(), List.of(), false);
     }
 
-    /** The page of an archive without files: nothing was archived yet, or everything up to {@code limit} was taken away from outside. */
+    /**
+     * The page of an archive without files. It is empty if nothing was archived yet. If events up to {@code limit} were
+     * archived, their files have vanished, and the page reports a gap.
+     */
     static ArchivePage withoutFiles(Generation generation, int stripe, Position after, Position limit) {
         ArchivePage empty = empty(generation, stripe);
         return limit.isAfter(after)
@@ -85,7 +88,10 @@ final class ArchiveRead {
         return new ArchivePage(page.events(), page.gaps(), start.hasMore());
     }
 
-    /** Widens damaged places to the events around them. Leaves out those that lie before the newest file. */
+    /**
+     * Widens each damaged range up to the readable events on both sides. Omits ranges before the newest file, because
+     * only that file is mended.
+     */
     List<Gap> widened(List<Gap> damaged) {
         Position fileStart = lease.lastBefore(lease.files() - 1);
         List<Gap> widened = new ArrayList<>();
@@ -109,7 +115,7 @@ final class ArchiveRead {
     private void search(PageStart start, Position before) {
         ExcerptReader reader = lease.reader();
         ExcerptAddress behind = new ArchiveSearch(lease).firstAbove(before.previous());
-        // The next events may be a block that begins before the position.
+        // The next excerpt with events may be a block that begins before the position.
         long count = lease.count(lease.fileOf(behind.cycle()));
         boolean straddles = reader.find(behind.cycle(), behind.index(), count, Excerpt::hasEvents)
                 && reader.excerpt().firstKey().isBefore(before);

@@ -8,10 +8,13 @@ import dev.tidemark.event.id.Position;
 import java.util.ArrayList;
 import java.util.List;
 
-/** Finds the place of a position: first the file, by its range of time, then the excerpt, by binary search. */
+/**
+ * Finds the excerpt for a position: first the file, by its range of ids, and then the excerpt, by binary search. One
+ * thread.
+ */
 public final class ArchiveSearch {
     private static final int SPACING = 256;
-    /** Greatest number of places in a hole that are tried one by one. */
+    /** Most excerpts in a damaged range that are tried one by one. */
     private static final int HOLE_STEPS_MAX = 1_024;
 
     private final ReaderLease lease;
@@ -23,8 +26,9 @@ public final class ArchiveSearch {
     }
 
     /**
-     * The place where a walk over everything above {@code after} starts: behind the last good event at or below {@code after}. Holes and
-     * missing ordinals in between belong to what follows. If that event isn't the last of its block, the walk starts with the block.
+     * The address at which a read of everything above {@code after} starts: just after the last readable event at or
+     * below {@code after}. So the read also meets the holes and the records of missing ordinals that follow that event.
+     * If the event isn't the last of its block, the read starts with the block.
      */
     public ExcerptAddress startAfter(Position after) {
         ExcerptAddress hint = lease.marks().behind(after);
@@ -54,12 +58,20 @@ public final class ArchiveSearch {
         return entries.isEmpty() ? Position.ZERO : entries.get(0);
     }
 
-    /** The first place in the file with a key above {@code after}, or an unreadable place before it; the file's end if there is none. */
+    /**
+     * The address of the file's first excerpt with a key above {@code after}, or of an unreadable excerpt before that
+     * one. The file's end if there is none.
+     */
     ExcerptAddress firstAbove(Position after) {
         return firstAbove(after, false);
     }
 
-    /** @param marksAll true to remember each place on the way, in an archive with many searches for single events */
+    /**
+     * Like {@link #firstAbove(Position)}.
+     *
+     * @param marksAll true to cache the key of every probed excerpt, which helps an archive with many searches for
+     *     single events
+     */
     ExcerptAddress firstAbove(Position after, boolean marksAll) {
         int file = lease.fileAt(after);
         int cycle = lease.cycle(file);
@@ -88,8 +100,8 @@ public final class ArchiveSearch {
     }
 
     /**
-     * Finds and reads the first readable excerpt from {@code start}, below {@code high}. Behind a long hole, any excerpt with a key at or
-     * below {@code after} will do. Negative if there is none.
+     * Reads the first readable excerpt from {@code start} up to {@code high}, and returns its number; negative if there
+     * is none. After a long hole, any excerpt with a key at or below {@code after} will do.
      */
     private long readable(int cycle, long start, long high, Position after) {
         long near = firstReadable(cycle, start, Math.min(high, start + SPACING + 1));
@@ -115,9 +127,10 @@ public final class ArchiveSearch {
     }
 
     /**
-     * The number from {@code low}, below {@code high}, that ends in the most zero bits. A search that halves its range there needs no more
-     * steps than one that takes the middle. But all searches pass the same places, however the file grows. Most of these are in the
-     * library's index, so that nothing is read to get there.
+     * The number from {@code low}, below {@code high}, that ends in the most zero bits. A binary search that splits
+     * there needs no more steps than one that takes the middle. But all searches probe the same excerpts, however the
+     * file grows, so their keys can be cached. Most of these excerpts are in the queue library's index, so they are
+     * reached without a scan.
      */
     public static long roundest(long low, long high) {
         long last = high - 1;
@@ -144,7 +157,10 @@ public final class ArchiveSearch {
         return file > 0 ? beforeMissing(file) : new ExcerptAddress(cycle, 0);
     }
 
-    /** Goes back over missing ordinals at the end of the previous file, and over a checkpoint there: they belong to what starts here. */
+    /**
+     * Steps back over records of missing ordinals and checkpoints at the end of the previous file, because they belong
+     * to a read that starts with this file.
+     */
     private ExcerptAddress beforeMissing(int file) {
         int cycle = lease.cycle(file - 1);
         long count = lease.count(file - 1);

@@ -7,11 +7,12 @@ import dev.tidemark.archive.format.RollFiles;
 import dev.tidemark.event.id.Position;
 
 /**
- * The state of an archive that readers see; immutable. Each publication puts a new view in the place of the one before.
+ * The immutable state of an archive that readers see. Each publication replaces the view.
  *
  * @param watermark W, which never goes back
- * @param end totals up to the last excerpt in the files; below W until lost events are folded again. Nobody changes this object
- * @param missing what the files no longer hold
+ * @param end totals up to the last excerpt in the files; below W after files were lost, until their events are folded
+ *     again. Must not be modified
+ * @param missing the events that were pruned or lost with whole files
  * @param files number of roll files up to that end
  */
 public record ArchiveView(Position watermark, ArchiveTotals end, MissingFiles missing, int files) {
@@ -32,7 +33,7 @@ public record ArchiveView(Position watermark, ArchiveTotals end, MissingFiles mi
         return end.last;
     }
 
-    /** Number of events that are there. */
+    /** Number of events that the files still hold. */
     long events() {
         return Math.max(0, end.events - missing.events());
     }

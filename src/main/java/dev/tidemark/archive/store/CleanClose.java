@@ -22,8 +22,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The marker of a clean stop: the state of the archive then, all of it forced. Later appends don't make the marker wrong, so it is never
- * removed. A force of its own isn't needed: if the marker is torn or gone, the end is found without it.
+ * The marker file of a clean stop. It holds the archive's totals at that time, when everything was fsynced, so that
+ * recovery can start from there. Later appends don't make the marker wrong, so it is never removed. The marker itself
+ * isn't fsynced: if it is torn or missing, recovery finds the end without it.
  *
  * <p>The file {@code clean-close} has two lines: a JSON object, and the CRC32C of that line in hex.
  */
@@ -123,7 +124,11 @@ public final class CleanClose {
         return end.cycle >= 0 && end.count > 0 ? end : null;
     }
 
-    /** @param counts null in a marker from before there were counts */
+    /**
+     * Builds a stripe's count from a marker.
+     *
+     * @param counts null in a marker of an older format, which has no counts
+     */
     private static StripeCount count(long last, @Nullable JsonArray counts) {
         return counts == null || counts.size() != 4
                 ? StripeCount.uncounted(last)

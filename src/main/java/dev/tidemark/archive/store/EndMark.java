@@ -15,8 +15,9 @@ import java.nio.file.StandardOpenOption;
 import java.util.Arrays;
 
 /**
- * The place and the head of an archive's last excerpt; the head has the excerpt's id, length and CRC. A glance at the file tells whether
- * the archive still ends there. It doesn't if the file was deleted, cut short or exchanged, or if another disk lies over the folder.
+ * A fingerprint of an archive's end: the file offset and the header of its last excerpt, with id, length and CRC. One
+ * small read then shows if the excerpt is still there. It isn't if the file was deleted, truncated or replaced, or if
+ * another disk was mounted over the folder.
  */
 final class EndMark {
     /** The mark of an archive without files. */
@@ -32,7 +33,7 @@ final class EndMark {
         this.head = head;
     }
 
-    /** @throws ArchiveException if the last excerpt can't be read back */
+    /** Reads the mark of the last excerpt. */
     static EndMark of(ReaderLease lease, ArchiveTotals end) {
         ExcerptReader reader = lease.reader();
         if (reader.read(end.cycle, end.count - 1) != Found.EXCERPT
@@ -45,9 +46,9 @@ final class EndMark {
     }
 
     /**
-     * True if the file still has that excerpt in its place.
+     * True if the file still has the marked excerpt at its offset.
      *
-     * @throws IOException if that can't be told
+     * @throws IOException if the file exists but can't be read
      */
     boolean isIn(ArchiveFolder folder) throws IOException {
         if (cycle == RollFiles.NONE) {

@@ -7,7 +7,7 @@ import dev.tidemark.archive.queue.SearchMarks;
 import dev.tidemark.event.id.Position;
 import org.jspecify.annotations.Nullable;
 
-/** A reader's hold on the roll files of an archive. */
+/** A {@link ReaderLease} that reads roll files through the queue library, and keeps them open until it is closed. */
 final class FileLease extends ReaderLease {
     private final OpenQueue queue;
     private final OpenFiles files;
@@ -15,7 +15,7 @@ final class FileLease extends ReaderLease {
 
     /**
      * @param queue stays open until this lease is closed
-     * @param cycles those that have a file, rising; never changes
+     * @param cycles the cycles that have a file, ascending; never modified
      */
     FileLease(OpenQueue queue, int[] cycles, ArchiveView view, OpenFiles files) {
         super(cycles, view, files.isAdopted());
@@ -39,7 +39,10 @@ final class FileLease extends ReaderLease {
         return queue.marks();
     }
 
-    /** Ids rise through all files, so the starts of a few files tell. Most ids are times, so the search begins with the file of that time. */
+    /**
+     * Finds the file by a binary search over the files' first ids. Most ids are times, so the search begins with the
+     * file of that time.
+     */
     @Override
     int fileAt(Position position) {
         int guess = fileOf(files.cycleOf(position) + 1) - 1;
@@ -73,12 +76,12 @@ final class FileLease extends ReaderLease {
         return isNewest(file) ? view().end().count : countOfCycle(cycle(file));
     }
 
-    /** Number of excerpts in a file that takes no more. */
+    /** Number of excerpts in a file that is no longer appended to. */
     long countOfCycle(int cycle) {
         return queue.heads().count(cycle, reader);
     }
 
-    /** True if the oldest file is still there, so that none was pruned since. */
+    /** True if the lease's oldest file still exists, which means that nothing was pruned since the lease began. */
     boolean hasOldest() {
         return cycles.length == 0 || files.has(cycles[0]);
     }

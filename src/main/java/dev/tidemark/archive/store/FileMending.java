@@ -13,12 +13,15 @@ import java.io.IOException;
 import java.util.List;
 
 /**
- * Copies a roll file, with events from elsewhere in the place of its unreadable excerpts. The copy counts only if it is whole: each
- * waypoint, and the end, must have the totals of what stands before it. Every excerpt keeps its number, because readers remember numbers.
- * So waypoints fill what the events don't need of a hole. One thread.
+ * Copies a roll file, and replaces its unreadable excerpts with events from another source, such as the live log. One
+ * thread.
+ *
+ * <p>The copy is used only if it is complete, because a partial repair would hide the rest of the gap. Complete means
+ * that each waypoint, and the file's end, agree with the totals of the excerpts before them. Every excerpt keeps its
+ * number, because readers cache numbers. If the events need fewer excerpts than the hole had, waypoints fill the rest.
  */
 final class FileMending {
-    /** Takes the excerpts of the copy. */
+    /** Receives the excerpts of the copy. */
     interface Copy {
         void write(byte[] excerpt, int length) throws IOException;
     }
@@ -46,7 +49,7 @@ final class FileMending {
         totals.cycle = end.cycle;
     }
 
-    /** False if the copy isn't whole. */
+    /** Writes the copy. Returns false if it is incomplete. */
     boolean run(Copy to) throws IOException {
         for (long at = 0; at >= 0 && at < end.count; ) {
             Found found = from.read(end.cycle, at);
@@ -66,7 +69,10 @@ final class FileMending {
                 && totals.stripes().equals(end.stripes());
     }
 
-    /** Writes the spare events up to a position as the excerpts below {@code count}. False if they need more. */
+    /**
+     * Fills a hole with the spare events up to a position, so that the copy has {@code count} excerpts. Returns false
+     * if the events need more excerpts, or if the hole is at the file's start.
+     */
     private boolean fill(Position through, long count, Copy to) throws IOException {
         if (totals.count == 0) {
             return false;

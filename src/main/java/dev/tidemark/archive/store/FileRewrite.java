@@ -20,7 +20,10 @@ import java.nio.file.StandardOpenOption;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.BooleanSupplier;
 
-/** Writes the good prefix of a roll file, or the mended file, into a new one that takes its place. */
+/**
+ * Replaces a roll file with a new one, which holds either the file's trusted prefix or its mended content. The new file
+ * is written in a temporary directory, fsynced, and then renamed.
+ */
 final class FileRewrite {
     /** Directory below the archive's, in which the new file is made. */
     static final String DIRECTORY = "rewrite.tmp";
@@ -41,9 +44,10 @@ final class FileRewrite {
     }
 
     /**
-     * Keeps the readable excerpts up to {@code to}, whose count and end are then those of the new file.
+     * Rewrites the file with its readable excerpts up to {@code to}. Updates the count and the end offset in {@code to}
+     * to those of the new file.
      *
-     * @param isDamaged true to keep the old file beside the new one; otherwise that is only done if it has holes
+     * @param isDamaged true to keep the old file beside the new one; otherwise it is kept only if it has holes
      */
     void keep(ExcerptReader from, ArchiveTotals to, boolean isDamaged) throws IOException {
         AtomicBoolean hasHoles = new AtomicBoolean();
@@ -54,17 +58,24 @@ final class FileRewrite {
         var unused = rewrite(to, readable, () -> isDamaged || hasHoles.get());
     }
 
-    /** Writes the file with the end {@code to} anew, as {@link FileMending} copies it. False if nothing was changed. */
+    /**
+     * Rewrites the file that ends at {@code to} with the output of a {@link FileMending}. Returns false if the file
+     * stays unchanged.
+     */
     boolean mend(FileMending mending, ArchiveTotals to) throws IOException {
         return rewrite(to, mending::run, () -> false);
     }
 
     private interface Content {
-        /** False if the new file is of no use. */
+        /** Writes the new file's excerpts. Returns false if the new file must be discarded. */
         boolean writeTo(FileMending.Copy copy) throws IOException;
     }
 
-    /** @param keepsOld tells afterwards whether the old file stays beside the new one */
+    /**
+     * Writes the new file and renames it over the old one. Returns false if the content was discarded.
+     *
+     * @param keepsOld asked after the copy; true to keep the old file beside the new one
+     */
     private boolean rewrite(ArchiveTotals to, Content content, BooleanSupplier keepsOld) throws IOException {
         Path old = folder.file(to.cycle);
         Path directory = folder.path().resolve(DIRECTORY);
@@ -157,7 +168,10 @@ final class FileRewrite {
         }
     }
 
-    /** Gives the old file a second name before the new one takes the first, so that there is no moment without the file. */
+    /**
+     * Keeps the old file under a second name. A link is used instead of a rename, so that the original name exists at
+     * every moment.
+     */
     private void keepOld(Path old, Path kept) throws IOException {
         try {
             Files.createLink(kept, old);

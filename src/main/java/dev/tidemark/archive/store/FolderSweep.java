@@ -22,14 +22,18 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Replaces each roll file that has an erased payload by a copy with blanks. The copy is made aside while folds and reads go on, and is read
- * back and compared before the original goes. A damaged file stays as it is, and so does one whose copy has no room. Neither holds up the others. A long file is copied in spite of damage, without the bytes of its damaged excerpts. Blocks; one thread at a time.
+ * Removes erased payloads from one stream's folder: replaces each roll file that has one by a copy with blanks. The
+ * copy is written in a temporary directory while folds and reads continue. It is read back and compared before it
+ * replaces the original. Blocks; one thread at a time.
+ *
+ * <p>A file is skipped and reported if it is damaged, or if the disk has no room for its copy. The other files are
+ * still swept. A damaged long file is copied anyway, without the bytes of its damaged excerpts.
  */
 public final class FolderSweep {
     private static final String DIRECTORY = "sweep.tmp";
     private static final int STEP_BYTES = 8 << 20;
 
-    /** The call that must come next. */
+    /** The method that the caller must call next. */
     public enum Next {
         STEP,
         SWAP,
@@ -46,9 +50,9 @@ public final class FolderSweep {
     private final List<String> damaged = new ArrayList<>();
     private String lackOfRoom = "";
 
-    // The file in hand.
+    // The current file.
     private int cycle = RollFiles.NONE;
-    /** Number of its excerpts that are known to have nothing erased. */
+    /** Number of excerpts at the start of the current file that are known to have no erased payload. */
     private long clean;
 
     private FileRewrite.@Nullable NewFile copy;
@@ -130,8 +134,9 @@ public final class FolderSweep {
     }
 
     /**
-     * A damaged index could hide the last excerpts of a file, and the copy would lose them. The count of an older long file needs no such
-     * proof, because it follows a {@link FrameRepair}.
+     * Verifies that the file's last excerpt has the key that the next file or the view expects. A damaged index could
+     * hide the last excerpts, and the copy would lose them. An older long file needs no such check, because it is
+     * counted after a {@link FrameRepair}.
      */
     private void checkEnd(FileLease lease, int file) {
         Excerpt last = original(lease, file, lease.count(file) - 1);
@@ -143,7 +148,10 @@ public final class FolderSweep {
         }
     }
 
-    /** An excerpt of the file in hand; null if it is damaged and the file is long. */
+    /**
+     * Reads an excerpt of the current file. Returns null for a damaged excerpt of a long file, and throws for any other
+     * unreadable one.
+     */
     private @Nullable Excerpt original(FileLease lease, int file, long number) {
         Found found = number < 0 ? Found.NOTHING : lease.reader().read(cycle, number);
         if (found == Found.EXCERPT) {
@@ -188,7 +196,8 @@ public final class FolderSweep {
                     OpenQueue.open(aside, cycle, archives.blockBytes(), FileRewrite.spacingOf(folder.file(cycle))),
                     cycle);
             copy = begun;
-            // The queue library makes missing folders with a new file, also those of a deleted stream.
+            // Create the new file under the lock. The queue library creates missing folders with it, and would bring
+            // back the folder of a deleted stream.
             var unused = copyNext(lease, file, begun);
         });
     }
@@ -200,7 +209,9 @@ public final class FolderSweep {
         }
     }
 
-    /** Copies, forces and compares the next excerpts. True if they were the last. */
+    /**
+     * Copies and fsyncs the next excerpts, and compares them with the originals. Returns true if the copy is complete.
+     */
     private boolean copy(FileLease lease, int file, FileRewrite.NewFile to) throws IOException {
         needRoom(0);
         long from = to.copied.count;
@@ -247,7 +258,7 @@ public final class FolderSweep {
             } while (!hasAll);
             checkEnd(lease, file);
             if (!lease.isNewest(file)) {
-                // Only a later file gives this one its end mark.
+                // The queue library writes a file's end-of-file mark only when a later file begins.
                 var unused = to.queue.write(cycle + 1, new byte[Long.BYTES], Long.BYTES);
             }
         }

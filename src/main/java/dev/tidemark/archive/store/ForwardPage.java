@@ -17,8 +17,8 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Collects one page of an archive from excerpts in rising order, wherever they were read. Each hole is told as a gap: waypoints and the end
- * of the archive tell what should have come. One thread.
+ * Builds one page of events and gaps from excerpts in ascending order, whatever their source. Each hole is reported as
+ * a gap. Waypoints and the archive's end show which events should have come. One thread.
  */
 public final class ForwardPage {
     private final Position after;
@@ -34,18 +34,18 @@ public final class ForwardPage {
     private boolean done;
     private boolean more;
 
-    /** Everything up to here was given, or is known to be missing. */
+    /** All events up to this position were returned, or are known to be missing. */
     private Position seen;
-    /** True if something unreadable was passed since then. */
+    /** True if an unreadable excerpt was skipped after {@link #seen}. */
     private boolean hole;
     /** The key of the oldest waypoint. If its file has no event, the next waypoint has that key too. */
     private Position removed = Position.ZERO;
 
     /**
-     * @param events takes the events with {@code after < id <= limit}
+     * @param events receives the events with {@code after < id <= limit}
      * @param limit at most W
-     * @param losses gives the gap that a record of lost events tells
-     * @param sieve leaves out events of blocks before they are rendered; null to give all
+     * @param losses converts a record of lost events into its gap
+     * @param sieve filters the events of blocks before they are rendered as JSON; null to return all
      */
     public ForwardPage(
             ChunkBuilder events,
@@ -78,16 +78,17 @@ public final class ForwardPage {
         return hole;
     }
 
-    /** Notes that something unreadable was passed. */
+    /** Records that an unreadable excerpt was skipped. */
     public void passedHole() {
         hole = true;
     }
 
     /**
-     * Takes a good excerpt. If its key isn't above {@link #seen}, a hole before it lies below what the reader already has.
+     * Adds a readable excerpt. If its key isn't above {@link #seen}, a hole before it lies in a range that the reader
+     * already has, and isn't reported.
      *
-     * @param oldest true for the first excerpt of the archive: what lies before it was removed, and is no hole
-     * @return true if the page got an event
+     * @param oldest true for the archive's first excerpt: earlier events were removed, and aren't a hole
+     * @return true if an event was added to the page
      */
     @CanIgnoreReturnValue
     public boolean take(Excerpt excerpt, boolean oldest) {
@@ -155,7 +156,10 @@ public final class ForwardPage {
         }
     }
 
-    /** Takes the events of a block that pass, the page's first one, and the last one that was looked at. */
+    /**
+     * Adds the events of a block that pass the filter. Also adds the page's first event and the last one examined, so
+     * that the caller knows which range the page covers.
+     */
     private void sift(BlockRows rows, Sieve by) {
         int end = rows.block().last().isAfter(limit) ? rows.firstAfter(limit) : rows.count();
         int last = -1;
@@ -175,7 +179,7 @@ public final class ForwardPage {
         done |= end < rows.count();
     }
 
-    /** False if the page is full. Then it ends here, and the range goes on behind it. */
+    /** Returns false if the page is full, and then ends the page and marks that more follows. */
     private boolean hasRoom() {
         boolean full = !events.isEmpty() && (events.count() >= eventsMax || bytes >= bytesMax);
         done |= full;
@@ -184,10 +188,9 @@ public final class ForwardPage {
     }
 
     private void lost(Excerpt excerpt) {
-        // A loss may reach below the event before it, if order isn't final on arrival or the loss was found late.
-        // Nobody
-        // knows where among these events the lost ones were. So the reader that passes its end, and that event, is told
-        // of the whole loss.
+        // A loss may begin before the event that precedes its record, if order isn't final on arrival or the loss was
+        // found late. The position of the lost events among the others is then unknown. So the whole loss is reported
+        // to the reader that passes both its end and that event.
         Gap loss = losses.apply(excerpt);
         boolean among = excerpt.compareKey(loss.from()) > 0;
         Position end = Position.max(loss.to(), excerpt.key());
@@ -200,7 +203,7 @@ public final class ForwardPage {
         }
     }
 
-    /** Tells that everything between {@link #seen} and {@code through} is missing, if anything is. */
+    /** Reports the range from {@link #seen} to {@code through} as damaged, unless it is empty. */
     private void damagedUpTo(Position through) {
         Position to = Position.min(through, limit);
         if (!done && to.isAfter(seen) && hasRoom()) {
@@ -211,9 +214,10 @@ public final class ForwardPage {
     }
 
     /**
-     * The page, once it is done or nothing follows.
+     * Returns the page. Call this when the page is done, or when no excerpt follows.
      *
-     * @param last id of the last event that there should be: if the read ended without that event, something is missing
+     * @param last id of the last event that the archive should have; if the read ended before it, the rest is reported
+     *     as damaged
      */
     public ArchivePage end(Position last) {
         damagedUpTo(last);

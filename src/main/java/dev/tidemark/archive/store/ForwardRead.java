@@ -6,8 +6,9 @@ import dev.tidemark.archive.queue.ExcerptReader;
 import dev.tidemark.event.id.Position;
 
 /**
- * Reads one page of an archive upwards. The read goes through the files by itself, up to W and over holes: where the queue library sees an
- * end, the next file's waypoint tells whether something was lost. {@link ForwardPage} collects events and gaps. One thread.
+ * Reads the excerpts for one page in ascending order, up to W, and passes them to a {@link ForwardPage}. This class
+ * crosses files and holes itself, because the queue library takes a hole for the end. The next file's first waypoint
+ * shows if a file ended too early. One thread.
  */
 final class ForwardRead {
     private final ReaderLease lease;
@@ -15,15 +16,15 @@ final class ForwardRead {
     private final ForwardPage page;
     private final Position after;
 
-    // The place of the next excerpt, and the place behind the page's last event.
+    // The address of the next excerpt, and the address after the page's last event.
     private int file;
     private long index;
     private int fileBehind;
     private long indexBehind;
 
     /**
-     * @param page takes the events above {@code after}
-     * @param after where the page begins
+     * @param page receives the events above {@code after}
+     * @param after start of the page, exclusive
      */
     ForwardRead(ReaderLease lease, ForwardPage page, Position after) {
         this.lease = lease;
@@ -61,7 +62,7 @@ final class ForwardRead {
         return read;
     }
 
-    /** Leaves a place where the file has nothing more, because it ends there or has a hole. */
+    /** Continues when no excerpt is found: after the hole if the file has more, and otherwise in the next file. */
     private void leave() {
         boolean newest = lease.isNewest(file);
         Position nextHead = newest ? null : file + 1 < lease.files() ? lease.lastBefore(file + 1) : Position.ZERO;

@@ -5,14 +5,17 @@ import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 
-/** The damaged places that reads have met in one archive, until they are mended. Any thread. */
+/** The damaged ranges that reads have found in one archive, kept until the fold mends them. Any thread. */
 final class Holes {
     private static final int REMEMBERED_MAX = 16;
 
     private final List<Gap> holes = new ArrayList<>();
     private boolean hasNew;
 
-    /** Notes a place, unless it touches a known one. If there are too many, the oldest is forgotten: the live log has the newest events. */
+    /**
+     * Records a range, unless it touches a known one. If there are too many, the oldest is dropped, because the live
+     * log can only supply the newest events.
+     */
     synchronized void met(Gap damaged) {
         if (holes.stream()
                 .anyMatch(known ->
@@ -29,7 +32,7 @@ final class Holes {
         return hasNew;
     }
 
-    /** All places in rising order, if one is new since the last call; else none. */
+    /** Returns all ranges in ascending order if one was added since the last call, and otherwise none. */
     synchronized List<Gap> take() {
         List<Gap> taken = hasNew ? List.copyOf(holes) : List.of();
         hasNew = false;

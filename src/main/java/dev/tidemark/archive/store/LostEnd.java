@@ -7,10 +7,10 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The end that an archive had proven before files were taken away. Immutable.
+ * Remembers how far an archive reached before its newest files were lost. Immutable.
  *
- * @param totals the end as it was; null if nothing was lost, or once everything is folded again
- * @param ordinals the highest ordinals that were proven, by stripe; empty if nothing was ever lost
+ * @param totals the totals at that end; null if nothing was lost, or once the archive has reached that end again
+ * @param ordinals the highest ordinal that was ever archived, by stripe; empty if nothing was ever lost
  * @param noted the end of a loss that the stream's record names, and that a restored archive lacks
  */
 record LostEnd(@Nullable ArchiveTotals totals, Map<Integer, Long> ordinals, Position noted) {
@@ -18,14 +18,14 @@ record LostEnd(@Nullable ArchiveTotals totals, Map<Integer, Long> ordinals, Posi
         return new LostEnd(null, Map.of(), noted);
     }
 
-    /** The same after another loss. */
+    /** Returns this state with a further loss. {@code known} is the archive's end before that loss. */
     LostEnd and(ArchiveTotals known) {
         Map<Integer, Long> highest = new TreeMap<>(ordinals);
         known.stripes().forEach((stripe, count) -> highest.merge(stripe, count.lastOrdinal(), Math::max));
         return new LostEnd(known, Map.copyOf(highest), noted);
     }
 
-    /** The same once the archive has passed the end again. Its ordinals stay taken. */
+    /** Returns the state for an archive that has reached the lost end again. The lost ordinals stay in use. */
     LostEnd mended() {
         return new LostEnd(null, ordinals, noted);
     }

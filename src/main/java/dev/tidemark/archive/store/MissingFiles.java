@@ -12,13 +12,15 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * The events that were archived and went with whole files, as the waypoints of the other files tell.
+ * Counts the archived events whose whole files are gone, pruned or lost. The waypoints of the remaining files supply
+ * the numbers.
  *
- * @param events number of events
- * @param bytes of the files, and those that sweeps have freed in long ones
- * @param unasked events whose removal nobody asked for, since there are counts
- * @param earliest oldest event that is still there; {@link Position#ZERO} if there is none
- * @param removed the part before that one: first what was pruned, then what was lost; empty if no file is missing there
+ * @param events number of these events
+ * @param bytes size of the missing files, plus the bytes that sweeps have freed in long files
+ * @param unasked events that were lost rather than pruned; omits events of older formats, which have no counts
+ * @param earliest oldest event that still exists; {@link Position#ZERO} if there is none
+ * @param removed the gaps before that event: first the pruned range, then the lost one; empty if no file is missing
+ *     there
  */
 record MissingFiles(long events, long bytes, long unasked, Position earliest, List<Gap> removed) {
     static final MissingFiles NONE = new MissingFiles(0, 0, 0, Position.ZERO, List.of());
@@ -28,7 +30,7 @@ record MissingFiles(long events, long bytes, long unasked, Position earliest, Li
         return new MissingFiles(pruned.events, pruned.earlierBytes, 0, Position.ZERO, removed(pruned, pruned));
     }
 
-    /** Greatest number of files that are all looked at. If there are more, only the oldest are, because each costs a read. */
+    /** With more files than this, only the oldest are checked, because each check costs a read. */
     private static final int FILES_CHECKED_MAX = 512;
 
     /**
@@ -82,7 +84,7 @@ record MissingFiles(long events, long bytes, long unasked, Position earliest, Li
         return List.copyOf(removed);
     }
 
-    /** Adds the events between two places that should follow each other. */
+    /** Adds the events that are missing between the end of one file, {@code held}, and the start of the next. */
     private MissingFiles and(ArchiveTotals held, ArchiveTotals next, ArchiveTotals pruned) {
         long accounted = Math.max(held.sum(StripeCount::events), pruned.sum(StripeCount::events));
         return new MissingFiles(
@@ -108,7 +110,7 @@ record MissingFiles(long events, long bytes, long unasked, Position earliest, Li
                 : Position.ZERO;
     }
 
-    /** Totals up to the end of a file: those of its last waypoint, and the excerpts behind that. */
+    /** Totals up to the end of a file: those of its last waypoint, plus the excerpts after that waypoint. */
     private static ArchiveTotals totals(ReaderLease lease, int file) {
         ExcerptReader reader = lease.reader();
         ArchiveTotals totals = new ArchiveTotals();

@@ -20,14 +20,14 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The files of one archive, and the queue in which they are open while somebody uses them. A {@link StreamArchive} owns this object; any
- * thread may take a {@link ReaderLease}.
+ * Tracks the roll files of one archive, and opens them in the queue library on demand. A {@link StreamArchive} owns
+ * this object. Any thread may take a {@link ReaderLease}, which keeps the files open.
  */
 public final class OpenFiles {
     private final StreamArchive owner;
     private final Archive archive;
     private final ArchiveFolder folder;
-    /** True during a write that lets a file go. */
+    /** True during a write that allows a file to be removed. Such a write may use more of the disk's reserve. */
     volatile boolean makesRoom;
 
     // Guarded by `opening`, which is held only briefly.
@@ -47,9 +47,9 @@ public final class OpenFiles {
     }
 
     /**
-     * Takes files that were searched for or written anew. Later leases open them again.
+     * Sets the list of files after a recovery or a rewrite. Later leases open the files again.
      *
-     * @param publish publishes the content of the files; readers see both or neither
+     * @param publish publishes the matching view under the same lock, so that readers see both changes or neither
      */
     void rewritten(int[] found, Runnable publish) {
         synchronized (opening) {
@@ -61,7 +61,7 @@ public final class OpenFiles {
         }
     }
 
-    /** Replaces a file by one with as many excerpts. Leases go on in whichever of the two they find. */
+    /** Replaces a file by one with the same number of excerpts. Existing leases may read either of the two. */
     void replace(int cycle, Path other, Runnable publish) throws IOException {
         synchronized (opening) {
             folder.replace(cycle, other);
@@ -91,7 +91,7 @@ public final class OpenFiles {
         }
     }
 
-    /** True if that cycle had a file at the last search, or got one since. */
+    /** True if the cycle had a file when the folder was last listed, or has got one since. */
     boolean has(int cycle) {
         synchronized (opening) {
             return Arrays.binarySearch(cycles, cycle) >= 0;
@@ -130,7 +130,10 @@ public final class OpenFiles {
         return lease;
     }
 
-    /** Reads from the files. A read during which the oldest ones were pruned is made again, because it may have missed them. */
+    /**
+     * Runs a read under a lease. Repeats the read if files were pruned meanwhile, because it may have missed their
+     * events.
+     */
     <T> T read(Function<ReaderLease, T> read) {
         while (true) {
             try (FileLease lease = lease()) {
@@ -150,7 +153,11 @@ public final class OpenFiles {
         }
     }
 
-    /** Reads without opening the files. Null if they are open anyway, aren't plainly good, or have changed meanwhile. */
+    /**
+     * Runs a read with a {@link PlainReader}, which avoids the cost of opening the queue library. Returns null if the
+     * caller must use {@link #read} instead: the queue is open anyway, the files look unusual, or they changed during
+     * the read.
+     */
     @SuppressWarnings("ReferenceEquality") // each change makes a new array
     <T> @Nullable T readPlainly(Function<ReaderLease, T> read) {
         Points.pass();
@@ -177,7 +184,7 @@ public final class OpenFiles {
         }
     }
 
-    /** Deletes the files below a cycle, oldest first, and forgets what was wrong with them. Nobody opens files meanwhile. */
+    /** Deletes the files below a cycle, oldest first, and clears their damage reports. No file is opened meanwhile. */
     void remove(int below) throws IOException {
         synchronized (opening) {
             try {
@@ -207,10 +214,10 @@ public final class OpenFiles {
     }
 
     /**
-     * Closes files that aren't open as a write needs them, so that the next lease opens them again. They may be open for reading only
-     * though there is space again, or a new file would get another index.
+     * Closes the files if they are open in a way that doesn't suit the next write, so that the next lease reopens them.
+     * They may be read-only from a time when the disk was full, or have the wrong index spacing for a new file.
      *
-     * @param blocks true if a new file gets the index for blocks
+     * @param blocks true if a new file gets the index spacing for blocks
      */
     void reopenForWriting(boolean blocks) {
         synchronized (opening) {
@@ -250,7 +257,10 @@ public final class OpenFiles {
         return owner.id().name().isShared();
     }
 
-    /** The space that a write must leave free. The writer of the shared queue keeps more by itself, by the kind of each entry. */
+    /**
+     * The disk space that a write must leave free. It is smallest for the shared queue, whose writer applies its own
+     * reserve for each kind of entry.
+     */
     long reserveBytes() {
         return isShared() ? DiskReserve.LAST_BYTES : makesRoom ? DiskReserve.CHANGE_BYTES : DiskReserve.GROWTH_BYTES;
     }
@@ -259,7 +269,9 @@ public final class OpenFiles {
         return owner.id().generation().isAdopted();
     }
 
-    /** Notes that a reader or a check couldn't read a part of a file. The note is dropped if the stream is deleted. */
+    /**
+     * Reports that a reader or a check couldn't read a part of a file. The report is dropped if the stream is deleted.
+     */
     public void damaged(String file, String what) {
         archive.troubles().add(owner.id(), file, what);
         if (isDeleted()) {
@@ -267,7 +279,7 @@ public final class OpenFiles {
         }
     }
 
-    /** Notes that a check is complete and which files are damaged. */
+    /** Reports the result of a complete check: the names of the damaged files. */
     public void checked(Set<String> damaged) {
         archive.troubles().checked(owner.id(), damaged);
     }

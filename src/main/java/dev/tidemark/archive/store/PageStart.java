@@ -9,7 +9,10 @@ import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** Finds the oldest event of a page that ends before a position, in groups of excerpts from the newest to the oldest. One thread. */
+/**
+ * Finds the oldest event of a reverse page, so that the page can then be read forward. The caller supplies groups of
+ * excerpts, the newest group first, until the page is full. One thread.
+ */
 public final class PageStart {
     private final Position before;
     private final Position from;
@@ -24,13 +27,16 @@ public final class PageStart {
     private Position first;
     private boolean more;
 
-    /** Something that a page may begin with, or that lies before it; the weight is 0 if it isn't one event. A block is inflated only if the search reaches it. */
+    /**
+     * An event, a block or a hole that the search may reach. The weight is an event's size, and 0 for the others. A
+     * block is decompressed only if the search reaches it.
+     */
     private record Candidate(
             Position id, long weight, @Nullable Block block) {}
 
     /**
-     * @param before the page has events below it
-     * @param from the page has no events below this one
+     * @param before end of the range, exclusive
+     * @param from start of the range, inclusive
      */
     public PageStart(Position before, Position from, int eventsMax, int bytesMax) {
         this.before = before;
@@ -44,7 +50,10 @@ public final class PageStart {
         return events > 0 && (events >= eventsMax || bytes >= bytesMax);
     }
 
-    /** The oldest event of the page, or the lowest position that it may have if not all of its room is needed. */
+    /**
+     * The position at which the page begins: its oldest event if the page is full, and otherwise the start of the
+     * range.
+     */
     public Position first() {
         return isFull() ? first : from;
     }
@@ -72,7 +81,10 @@ public final class PageStart {
         group.add(new Candidate(before.previous(), 0, null));
     }
 
-    /** Takes the group's events from the newest on; true if the search is over. The next group is the one before. */
+    /**
+     * Counts the current group's events, newest first. Returns true if the search is over. Otherwise the caller
+     * continues with the preceding group.
+     */
     public boolean takeGroup() {
         for (int i = group.size() - 1; i >= 0; i--) {
             Candidate candidate = group.get(i);

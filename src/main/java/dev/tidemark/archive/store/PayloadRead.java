@@ -12,18 +12,18 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * Reads payloads alone, without the JSON that a page has for each event. It goes only over good events of one file, and leaves everything
- * else to a {@link ForwardRead}: damage, losses, and the step to the next file. Blocks.
+ * A fast path that reads only payloads, without rendering each event as JSON. It handles only intact events within one
+ * file. The caller needs a {@link ForwardRead} for damage, losses, and the step to the next file. Blocks.
  */
 public final class PayloadRead {
-    /** The payload of an event. Nobody changes its bytes. */
+    /** The payload of an event. Its bytes must not be modified. */
     public record Payload(Position id, ByteBuffer bytes) {}
 
     private PayloadRead() {}
 
     /**
-     * The events that follow a position without a gap, up to another one. May be empty although there are such events. The last block may
-     * exceed the limits.
+     * Reads the events that directly follow {@code after}, up to {@code through}. The result may be empty even if such
+     * events exist. The last block may exceed the limits.
      */
     public static List<Payload> of(ReaderLease lease, Position after, Position through, int eventsMax, int bytesMax) {
         List<Payload> read = new ArrayList<>();
@@ -55,7 +55,10 @@ public final class PayloadRead {
         return read;
     }
 
-    /** All events of the excerpt that has an id. May lack that id, or be empty, although the archive has the event. */
+    /**
+     * Reads all events of the excerpt that contains an id. The result may lack that id, or be empty, even if the
+     * archive has the event.
+     */
     public static List<Payload> around(ReaderLease lease, Position id) {
         List<Payload> read = new ArrayList<>();
         ExcerptAddress place = new ArchiveSearch(lease).firstAbove(id.previous(), true);
@@ -68,7 +71,7 @@ public final class PayloadRead {
         return read;
     }
 
-    /** Adds the events of an excerpt above a position, and gives about their bytes. */
+    /** Adds an excerpt's events above a position to the list, and returns their approximate size in bytes. */
     private static int add(Excerpt excerpt, Position after, List<Payload> to) {
         Block block = excerpt.block();
         if (block == null) {

@@ -5,7 +5,10 @@ import dev.tidemark.archive.queue.PlainReader;
 import dev.tidemark.archive.queue.SearchMarks;
 import dev.tidemark.event.id.Position;
 
-/** A short read near the end of an archive whose files aren't open; see {@link PlainReader}. */
+/**
+ * A {@link ReaderLease} for a short read near the end of an archive, without opening the queue library; see {@link
+ * PlainReader}.
+ */
 final class PlainLease extends ReaderLease {
     private final PlainReader reader;
 

@@ -14,8 +14,8 @@ import java.util.Map;
 import java.util.TreeMap;
 
 /**
- * Reads the requests of producers from an archive: the last checkpoint, and the events with a producer behind it. Unreadable parts are
- * passed over: their requests are forgotten, and readers are told that their events are lost. One thread.
+ * Reads the stored requests of producers from an archive: those of the last checkpoint, and those of the events after
+ * it. Unreadable parts are skipped, so their requests are forgotten. Readers get a gap for those events. One thread.
  */
 public final class ProducerScan {
     private final ProducerCheckpoint.Join join = new ProducerCheckpoint.Join();
@@ -31,7 +31,7 @@ public final class ProducerScan {
         return new ProducerScan().read(lease, bounds).found();
     }
 
-    /** Reads on, in an archive that follows the one read before. */
+    /** Continues the scan in an archive that follows the one read before. */
     public ProducerScan read(ReaderLease lease, ProducerBounds bounds) {
         ExcerptAddress start = new ArchiveSearch(lease).firstAbove(bounds.from().previous());
         lease.find(start, excerpt -> {

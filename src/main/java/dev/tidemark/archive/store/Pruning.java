@@ -19,17 +19,16 @@ import java.util.function.ObjIntConsumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The removal of an archive's oldest roll files, because a limit of the stream wants them gone. The newest file always stays. The others
- * are complete: the file behind them says what was archived up to there. The steps have this order:
+ * Removes an archive's oldest roll files, when they exceed the stream's limit of age or size. The newest file always
+ * stays. The steps have this order:
  *
- * <pre>
- *   1 note    the file {@code pruned} gets the totals of everything before the oldest file that stays; forced
- *   2 publish readers are told that the events up to there have expired
- *   3 delete  the files, oldest first; then force the directory
- * </pre>
+ * <p>First, the marker file {@code pruned} gets the totals of everything before the oldest remaining file, and is
+ * fsynced. Second, a new view is published, so that readers see those events as expired. Third, the files are deleted,
+ * oldest first, and the directory is fsynced.
  *
- * So a missing file was pruned if the note covers it. Any other was lost. If the process is killed before step 3 is complete, the files that
- * are left are part of the archive again until the next look removes them.
+ * <p>So a missing file was pruned if the marker covers it, and lost otherwise. The stream's settings couldn't decide
+ * that, because they change. If the process is killed before the third step is complete, the leftover files belong to
+ * the archive again until the next pruning.
  */
 public final class Pruning {
     private static final String FILE = "pruned";
@@ -50,18 +49,18 @@ public final class Pruning {
         this.missing = missing;
     }
 
-    /** The totals before the oldest file that was to stay when files were pruned last. Empty if that never happened. */
+    /** Reads the marker: the totals of everything that was pruned. Empty totals if nothing was. */
     public static ArchiveTotals noted(Path folder) {
         ArchiveTotals noted = CleanClose.totals(folder.resolve(FILE));
         return noted == null ? new ArchiveTotals() : noted;
     }
 
-    /** Notes, before an archive gets its first file, that everything up to these totals is pruned. */
+    /** Writes and fsyncs the marker, which says that everything up to these totals is pruned. */
     public static void note(Path folder, ArchiveTotals before) throws IOException {
         CleanClose.write(folder.resolve(FILE), before, true);
     }
 
-    /** The end of an archive that has no files any more: nothing but the pruned ones is known. */
+    /** The end of an archive that has no files left. Only the totals of the pruned files are known. */
     static ArchiveTotals withoutFiles(Path folder) {
         ArchiveTotals end = noted(folder);
         end.cycle = RollFiles.NONE;
@@ -70,8 +69,9 @@ public final class Pruning {
     }
 
     /**
-     * Looks at the names of the files, so that most archives needn't be opened. If the names tell that all files stay, returns the earliest
-     * event that the oldest file can have, or {@link Position#MAX} if there is only one file. Else null.
+     * Tries to rule out a pruning from the file names alone, so that most archives needn't be opened. If all files
+     * certainly stay, returns the earliest position that the oldest file can have, or {@link Position#MAX} if there is
+     * at most one file. Returns null if the files must be read.
      */
     static @Nullable Position nextByName(ArchiveFolder folder, Position olderThan, long bytesMax) {
         int[] cycles = folder.cycles();
@@ -85,12 +85,12 @@ public final class Pruning {
     /**
      * Finds the files to remove.
      *
-     * @param rule tells how old a file's events are
-     * @param olderThan a file goes if all its events are older than this
-     * @param bytesMax files go until no more bytes than this are left. A file that was long before the limit came may hold most of
-     *     the history, so it goes only if the others have nine tenths of the limit
-     * @param keptMs a file with events of the last so many milliseconds before W stays in any case; 0 for none
-     * @param through a file with a later event stays in any case
+     * @param rule determines the age of a file's events
+     * @param olderThan a file is removed if all its events are older than this
+     * @param bytesMax files are removed until at most this many bytes remain. A long file from before the limit was set
+     *     may hold most of the history, so it is removed only once the other files fill nine tenths of the limit
+     * @param keptMs a file always stays if it has events within this many milliseconds before W; 0 for no such rule
+     * @param through a file always stays if it has a later event
      */
     static Pruning find(
             ReaderLease lease, RollRule rule, Position olderThan, long bytesMax, long keptMs, Position through) {
@@ -145,7 +145,10 @@ public final class Pruning {
         return new ArchiveSize(archive.bytes(), oldest);
     }
 
-    /** The oldest files that can go, until they have {@code wantedBytes} together. Files that only go together are one piece. */
+    /**
+     * Lists the oldest files that could be pruned, until they add up to {@code wantedBytes}. Files that can only be
+     * pruned together form one item.
+     */
     private static List<ArchiveSize.Piece> oldest(ReaderLease lease, long wantedBytes) {
         List<ArchiveSize.Piece> pieces = new ArrayList<>();
         ArchiveTotals start = null;
@@ -167,7 +170,7 @@ public final class Pruning {
         return pieces;
     }
 
-    /** The totals before a file, as its first waypoint tells them; null if that can't be read. */
+    /** The totals before a file, from its first waypoint; null if that can't be read. */
     private static @Nullable ArchiveTotals head(ReaderLease lease, int file) {
         ExcerptReader reader = lease.reader();
         if (reader.read(lease.cycle(file), 0) != Found.EXCERPT
@@ -180,7 +183,10 @@ public final class Pruning {
         return before;
     }
 
-    /** True if events were lost behind the last one of a file. The record of that is for readers of the next file, so both stay or go. */
+    /**
+     * True if a record of lost events follows a file's last event. Readers of the next file need that record, so the
+     * two files are pruned together.
+     */
     private static boolean endsWithLoss(ReaderLease lease, int file) {
         ExcerptReader reader = lease.reader();
         for (long i = lease.count(file) - 1; i >= 0; i--) {
@@ -195,7 +201,7 @@ public final class Pruning {
         return false;
     }
 
-    /** The last event that goes; {@link Position#ZERO} if all files stay. */
+    /** The last event that is pruned; {@link Position#ZERO} if all files stay. */
     Position through() {
         return cut == null ? Position.ZERO : cut.last;
     }
@@ -206,9 +212,9 @@ public final class Pruning {
     }
 
     /**
-     * Removes the files, which must not be needed by {@link ProducerScan}.
+     * Removes the files. The caller must ensure that {@link ProducerScan} doesn't need them.
      *
-     * @param publish gets what is missing then, and the number of files that stay
+     * @param publish receives the new {@link MissingFiles}, and the number of remaining files
      */
     void run(Path folder, OpenFiles files, Disk disk, ObjIntConsumer<MissingFiles> publish) throws IOException {
         if (cut != null) {

@@ -14,14 +14,17 @@ import java.util.function.Consumer;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
-/** A reader's hold on an open archive, in its state of one moment. One thread; must be closed. */
+/**
+ * A reader's access to an archive, with the view and the list of files of one moment. A {@code file} argument is an
+ * index into that list. One thread; must be closed.
+ */
 public abstract class ReaderLease implements AutoCloseable {
     final int[] cycles;
     private final ArchiveView view;
     private final boolean adopted;
     private final int count;
 
-    /** @param cycles those that have a file, rising; never changes */
+    /** @param cycles the cycles that have a file, ascending; never modified */
     ReaderLease(int[] cycles, ArchiveView view, boolean adopted) {
         this.cycles = cycles;
         this.view = view;
@@ -52,7 +55,10 @@ public abstract class ReaderLease implements AutoCloseable {
         return at >= 0 ? at : -at - 1;
     }
 
-    /** The last file that goes on behind an event at or below a position. */
+    /**
+     * The file in which a search for a position begins: the last file whose preceding event is at or below the
+     * position.
+     */
     abstract int fileAt(Position position);
 
     /** Number of excerpts of a file up to the view's end. */
@@ -66,10 +72,11 @@ public abstract class ReaderLease implements AutoCloseable {
     abstract @Nullable Position lastBefore(int file);
 
     /**
-     * The place at which an older file ends. A sweep may have shrunk a long file by much since the next one began.
+     * The offset at which an older file ends. It is computed from the totals, except for a long file: a sweep may have
+     * shrunk that a lot since the next file began.
      *
      * @param before the totals before the file
-     * @param after those before the next file
+     * @param after the totals before the next file
      */
     final long end(int file, RollRule rule, ArchiveTotals before, ArchiveTotals after) {
         boolean isRead = rule.isLong(cycles[file], after.last)
@@ -83,9 +90,9 @@ public abstract class ReaderLease implements AutoCloseable {
     }
 
     /**
-     * Reads on from a place to the first excerpt that is wanted, and passes over unreadable ones.
+     * Reads from an address to the first excerpt that matches, and skips unreadable ones.
      *
-     * @return true if there is one; {@link #reader} has it then
+     * @return true if one was found; {@link #reader} then holds it
      */
     @CanIgnoreReturnValue
     public boolean find(ExcerptAddress start, Predicate<Excerpt> wanted) {
@@ -99,7 +106,10 @@ public abstract class ReaderLease implements AutoCloseable {
         return false;
     }
 
-    /** Reads all parts of excerpts from a place on with keys up to {@code through}, and passes over unreadable ones. */
+    /**
+     * Passes all excerpts from an address up to the key {@code through} to a consumer, with blocks split into their
+     * parts. Skips unreadable excerpts.
+     */
     public void each(ExcerptAddress start, Position through, Consumer<Excerpt> taker) {
         find(
                 start,
@@ -113,8 +123,8 @@ public abstract class ReaderLease implements AutoCloseable {
     }
 
     /**
-     * The gap that a record of lost events tells. Only ordinals of adopted streams tell how many there are. In others, one can stand for a
-     * loss that was merely possible.
+     * Converts a record of lost events into a gap. The gap has a count only for adopted streams. In other streams, one
+     * ordinal can stand for a loss that was merely possible.
      */
     public Gap loss(Excerpt lost) {
         Position after = lost.missingAfter();
@@ -122,7 +132,7 @@ public abstract class ReaderLease implements AutoCloseable {
         return adopted ? Gap.lost(after, through, lost.ordinals()) : new Gap(after, through, Gap.Reason.LOST);
     }
 
-    /** Reports an unreadable part of a file, for the people who look after the disk. */
+    /** Reports an unreadable part of a file to the operator. */
     abstract void damaged(int file, String what);
 
     @Override

@@ -24,20 +24,24 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Finds the end of an archive that may not have been closed cleanly, and makes the archive fit for appending.
+ * Finds the end of an archive that may not have been closed cleanly, and prepares the archive for appending.
  *
- * <p>After a power loss, pages that were not forced may be missing in the middle. Then the queue library sees an end where there is none,
- * or takes the first excerpt for the last. So the end is found by reading forward, with CRC, from before anything that may not have been
- * forced. The count must agree with the file's index and with the end as seen backwards. If not, the good prefix is copied into a new file.
- * The new file replaces the old one, which is kept as {@code .damaged}. Nothing is ever appended behind an excerpt that isn't trusted.
+ * <p>After a power loss, pages that weren't fsynced may be missing in the middle of a file. The queue library then sees
+ * an end where there is none, or takes the first excerpt for the last. So recovery reads forward and checks each CRC,
+ * beginning before anything that may not have been fsynced. The count must agree with the file's index, and with the
+ * end that a backward read finds. If not, the good prefix is copied into a new file, and the old file is kept as {@code
+ * .damaged}. Nothing is ever appended after an excerpt that isn't trusted.
+ *
+ * <p>Distances here count a block as its number of events, and any other excerpt as one. So a start reads no more than
+ * it would without blocks, and old damage isn't mistaken for a power loss.
  */
 public final class Recovery {
-    /** Greatest distance that is appended without a force. Distances count excerpts, and a block as its events. */
+    /** Greatest distance that is appended without an fsync. */
     public static final int UNFORCED_MAX = 2 * Limits.SLICE_EVENTS_MAX;
     /** Greatest distance between two waypoints, give or take a slice. */
     static final int WAYPOINT_EVERY = 8_192;
 
-    /** Distance from the end that is read again: all that may be unforced, and one waypoint before them. */
+    /** Distance from the end that recovery reads: everything that may lack its fsync, and one waypoint before that. */
     public static final int WINDOW = UNFORCED_MAX + WAYPOINT_EVERY + 2 * Limits.SLICE_EVENTS_MAX;
 
     private static final Logger LOG = LoggerFactory.getLogger(Recovery.class);
@@ -52,8 +56,8 @@ public final class Recovery {
     private Found stop = Found.NOTHING;
 
     /**
-     * @param through greatest W that the archive can have: what lies above was never published, and doesn't count
-     * @param knownForced an event that is known to have been forced; {@link Position#ZERO} for none
+     * @param through greatest W that the archive can have; later events were never published, and are discarded
+     * @param knownForced an event that is known to be fsynced; {@link Position#ZERO} for none
      */
     Recovery(
             ArchiveFolder folder,
@@ -71,7 +75,7 @@ public final class Recovery {
     }
 
     /**
-     * The end that the archive proves. Everything up to there is forced.
+     * Finds the archive's end, and returns its totals. Everything up to there is fsynced on return.
      *
      * @param marker the end at the last clean stop; null to search without it
      */
@@ -101,7 +105,7 @@ public final class Recovery {
         }
     }
 
-    /** The end of the last clean stop, if the newest file plainly ends there; else null. */
+    /** A shortcut: returns the end of the last clean stop if the newest file clearly ends there, and otherwise null. */
     private @Nullable ArchiveTotals unchanged(int cycle, ArchiveTotals marker) {
         if (marker.cycle != cycle || marker.count < 2) {
             return null;
@@ -115,7 +119,10 @@ public final class Recovery {
         }
     }
 
-    /** The end of a small file that is plainly good; else null. After a kill, that spares most streams the opening of their queue. */
+    /**
+     * A shortcut: reads a small, intact file whole and returns its end, and otherwise null. After a kill, this spares
+     * most streams the cost of opening the queue library.
+     */
     private @Nullable ArchiveTotals whole(int cycle) {
         try {
             return PlainReader.wholeFile(folder, cycle, through, blockBytes / 4);
@@ -128,7 +135,10 @@ public final class Recovery {
         return marker.cycle == end.cycle && marker.count == end.count && marker.last.equals(end.last);
     }
 
-    /** Forces the newest files. After a kill, part of them may exist only in the page cache, but archived means on disk. */
+    /**
+     * Fsyncs the two newest files and the directory. After a kill, parts may exist only in the page cache, but archived
+     * events must be on disk.
+     */
     private void force(int[] cycles) throws IOException {
         for (int i = Math.max(0, cycles.length - 2); i < cycles.length; i++) {
             disk.force(folder.file(cycles[i]));
@@ -136,7 +146,10 @@ public final class Recovery {
         disk.forceDirectory(folder.path());
     }
 
-    /** The end in the newest file; null if that file was moved away, so that the one before must be looked at. */
+    /**
+     * Finds the end of the newest file, and rewrites the file if its end is torn. Returns null if the file had nothing
+     * usable and was moved aside. The caller then checks the previous file.
+     */
     private @Nullable ArchiveTotals check(int cycle, @Nullable ArchiveTotals marker) throws IOException {
         Path file = folder.file(cycle);
         OpenQueue queue = OpenQueue.open(folder, cycle, blockBytes);
@@ -165,7 +178,10 @@ public final class Recovery {
         }
     }
 
-    /** True if header or index name an excerpt that never reached the disk. The library would append after its place, and leave a hole. */
+    /**
+     * True if the file's header or index points to an excerpt that never reached the disk. The queue library would
+     * append after that excerpt, and leave a hole.
+     */
     private static boolean headerIsAhead(Path file, RollFileReader reader, ArchiveTotals end) throws IOException {
         try (FileChannel channel = FileChannel.open(file)) {
             RollFileHeader header = new RollFileHeader(channel);
@@ -177,7 +193,10 @@ public final class Recovery {
         }
     }
 
-    /** Finds the end behind the marker of a clean stop, else behind the last waypoint that must be there, else from the file's start. */
+    /**
+     * Reads forward to the file's end. Starts at the marker of a clean stop if that is valid, otherwise before the last
+     * waypoint that must have been fsynced, and otherwise at the file's start.
+     */
     private ArchiveTotals find(RollFileReader reader, int cycle, long indexed, @Nullable ArchiveTotals marker) {
         if (marker != null
                 && marker.cycle == cycle
@@ -190,7 +209,7 @@ public final class Recovery {
             return end;
         }
         long forced = reader.back(cycle, indexed, UNFORCED_MAX);
-        // A waypoint stands between the two.
+        // Step back far enough that a waypoint lies between this point and `forced`.
         long behindStart = reader.back(cycle, forced, WAYPOINT_EVERY + Limits.SLICE_EVENTS_MAX);
         long start = reader.back(cycle, behindStart, Limits.SLICE_EVENTS_MAX);
         if (start > 0 && reader.read(cycle, start) != Found.EXCERPT) {
@@ -208,7 +227,10 @@ public final class Recovery {
         return end;
     }
 
-    /** Number of excerpts that were forced: {@code least}, or more if {@link #knownForced} or {@link EarlierDays} prove that. */
+    /**
+     * Number of excerpts that are known to be fsynced: {@code least}, or more if {@link #knownForced} or {@link
+     * EarlierDays} show that.
+     */
     private long forced(RollFileReader reader, int cycle, long least, long indexed) {
         if (knownForced.equals(Position.ZERO) && !folder.rule().allowsLongFiles()) {
             return least;
@@ -226,8 +248,9 @@ public final class Recovery {
     }
 
     /**
-     * Reads on to the end, or to the first fault. Everything below {@code forced} was forced. Damage there isn't from a power loss, so
-     * nothing behind it is in doubt; readers are told of the hole.
+     * Reads on to the file's end, or to the first fault that a power loss may have caused. The excerpts below {@code
+     * forced} were fsynced, so damage there has another cause and casts no doubt on later excerpts. The read skips such
+     * damage, and readers get a gap.
      *
      * @return true if a waypoint was passed, so that the totals are those of the whole archive
      */
@@ -255,10 +278,12 @@ public final class Recovery {
     }
 
     /**
-     * Removes everything behind {@code to} from the newest file, and the files above it that were made since. None of that was published.
+     * Undoes a failed write: removes everything after {@code to} from its file, and deletes the newer files. None of
+     * that was published.
      *
-     * @param made tells which files were made since
-     * @return false if there are other files above, whose content isn't known
+     * @param made true for the cycles whose files this archive knows
+     * @return false if the files aren't as expected: there are unknown newer files, or the excerpt at {@code to} is
+     *     gone
      */
     boolean cut(ArchiveTotals to, IntPredicate made) {
         try {

@@ -15,11 +15,14 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Cuts the events of a slice into excerpts. A block that the live log had is taken as it is. Other events are compressed here, but for
- * very large ones, and for one or two that stand alone. One thread.
+ * Groups the events of a slice into excerpts. A block that was already compressed for the live log is reused. Other
+ * events are compressed here, except for very large ones, and for runs of only one or two. One thread.
  */
 final class SliceBlocks {
-    /** Payload bytes at which a block ends. A larger one compresses little better, and a read must inflate all of it. */
+    /**
+     * Payload bytes at which a block ends. A larger block compresses little better, and a read must decompress all of
+     * it.
+     */
     private static final int BLOCK_BYTES = 64 << 10;
 
     private static final int EVENTS_MIN = 3;
@@ -27,9 +30,9 @@ final class SliceBlocks {
     private static final int FRAME_BYTES = 8;
 
     /**
-     * Some events of the slice.
+     * Consecutive events of the slice.
      *
-     * @param block has them; null if each is an excerpt of its own
+     * @param block these events, compressed; null if each is written as its own excerpt
      */
     record Piece(List<Slice> events, @Nullable Block block) {
         /** The greatest number of bytes that the piece takes in a file. */
@@ -110,13 +113,16 @@ final class SliceBlocks {
         return kept;
     }
 
-    /** True if the next events are those of a block. Only a stream of one stripe keeps blocks, so their ends tell. */
+    /**
+     * True if the next events are exactly those of a block. Comparing the first and last ids is enough, because only
+     * streams with one stripe keep blocks.
+     */
     private boolean follows(Block block) {
         return block.first().equals(idAt(writer.count()))
                 && block.last().equals(idAt(writer.count() + block.count() - 1));
     }
 
-    /** The id of an event of the rest; null if there aren't so many. */
+    /** The id at an index of {@link #rest}; null if there are fewer events. */
     private @Nullable Position idAt(int index) {
         int left = index;
         for (Slice slice : rest) {

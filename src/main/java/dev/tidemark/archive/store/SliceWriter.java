@@ -27,13 +27,19 @@ import java.util.Map;
 import java.util.TreeSet;
 
 /**
- * Appends to one archive and forces it. One thread at a time. After any exception, everything since the last publication is in doubt: the
- * owner repairs the files and calls {@link #startAt}.
+ * Appends to one archive's files, and fsyncs them. One thread at a time. After any exception, nothing since the last
+ * publication can be trusted: the {@link StreamArchive} repairs the files and calls {@link #startAt}.
  */
 final class SliceWriter {
-    /** Number of excerpts for each page of the queue library's index: 4,096 places, at the finer of the two spacings. */
+    /**
+     * Number of excerpts that one page of the queue library's index covers: 4,096 index entries, at the finer of the
+     * two spacings.
+     */
     private static final long EXCERPTS_PER_INDEX_PAGE = RollFileHeader.SPACING_OF_BLOCKS * 4_096L;
-    /** A long file needs only the first of these pages. The rest of that page is left for excerpts without events. */
+    /**
+     * Limit for a long file, so that one index page covers it. The rest of that page is reserved for excerpts without
+     * events.
+     */
     private static final long LONG_FILE_EXCERPTS_MAX = EXCERPTS_PER_INDEX_PAGE - 4_096;
 
     private final OpenFiles files;
@@ -43,7 +49,7 @@ final class SliceWriter {
     private ArchiveTotals forced = new ArchiveTotals();
     private final TreeSet<Integer> touched = new TreeSet<>();
     private boolean directoryTouched;
-    /** Distance that was appended since the last force, see {@link dev.tidemark.archive.format.Excerpt#span}. */
+    /** Distance that was appended since the last fsync, see {@link dev.tidemark.archive.format.Excerpt#span}. */
     private long unforced;
     /** Cycle of a file that has the index for blocks, or {@link RollFiles#NONE}. */
     private int knownForBlocks = RollFiles.NONE;
@@ -54,7 +60,7 @@ final class SliceWriter {
         this.folder = folder;
     }
 
-    /** Starts behind an end up to which everything is on disk and forced. */
+    /** Resets the writer to continue after an end up to which everything is fsynced. */
     void startAt(ArchiveTotals end) {
         appended = end.copy();
         forced = end.copy();
@@ -64,12 +70,12 @@ final class SliceWriter {
         unforced = 0;
     }
 
-    /** Id of the last event that is forced. */
+    /** Id of the last event that is fsynced. */
     Position forcedThrough() {
         return forced.last;
     }
 
-    /** The end of the forced part. */
+    /** The totals at the end of the fsynced part. */
     ArchiveTotals forced() {
         return forced.copy();
     }
@@ -104,7 +110,10 @@ final class SliceWriter {
         }
     }
 
-    /** True if the newest file takes a slice of a later day than its own. Only a file that {@link FrameRepair} can mend does so. */
+    /**
+     * True if a slice of a later day may be appended to the newest file, which is then a long file. That needs the
+     * index for blocks, because {@link FrameRepair} can repair only such files.
+     */
     private boolean newestTakes(Position first, int events, long bytes) throws IOException {
         if (appended.cycle == RollFiles.NONE || appended.cycle != files.newestCycle()) {
             return false;
@@ -117,7 +126,10 @@ final class SliceWriter {
                 && isForBlocks(appended.cycle);
     }
 
-    /** Reads a file's header only once, because each fold into a long file asks. */
+    /**
+     * True if a file has the index spacing for blocks. The result is cached, because each fold into a long file needs
+     * it.
+     */
     private boolean isForBlocks(int cycle) throws IOException {
         if (cycle != knownForBlocks && FileRewrite.spacingOf(folder.file(cycle)) == RollFileHeader.SPACING_OF_BLOCKS) {
             knownForBlocks = cycle;
@@ -144,7 +156,10 @@ final class SliceWriter {
         }
     }
 
-    /** Refuses a slice that doesn't fit after the last, or into the day or hour of {@code cycle}. */
+    /**
+     * Throws if a slice or one of its events is too large, if its ids don't rise, or if it reaches beyond the day or
+     * hour of {@code cycle}.
+     */
     private void check(List<Slice> slices, int events, int cycle) {
         if (events > Limits.SLICE_EVENTS_MAX) {
             throw refused("a slice of " + events + " events is too large; allowed are " + Limits.SLICE_EVENTS_MAX);
@@ -238,10 +253,11 @@ final class SliceWriter {
     }
 
     /**
-     * Makes room in the file of {@code cycle}, which may be new, for so many events or other excerpts, and their bytes. In a long file, each
-     * day begins as a file does: with a force of all earlier days, on which {@link Recovery} relies, and with a waypoint.
+     * Reserves space for the next excerpts in the file of {@code cycle}, and creates the file if it is new. In a long
+     * file, each day begins like a new file: with an fsync of all earlier days, on which {@link Recovery} relies, and
+     * with a waypoint.
      *
-     * @param key that of the next excerpt
+     * @param key the key of the next excerpt
      */
     private void prepare(int cycle, Position key, int excerpts, long bytes, long reserveBytes) throws IOException {
         if (archive.disk().usableBytes(folder.path()) < bytes + reserveBytes) {
@@ -285,7 +301,10 @@ final class SliceWriter {
         }
     }
 
-    /** Warns when a file's index is half full. Refuses in time, because a write that fails has the whole file written anew. */
+    /**
+     * Warns when a file's index is half full. Refuses the write before the index overflows, because a failed write
+     * causes a rewrite of the whole file.
+     */
     private void checkIndex(int cycle, long excerpts) throws IOException {
         if (excerpts < RollFileHeader.PLACES_MAX * RollFileHeader.SPACING_OF_BLOCKS / 2) {
             return;
@@ -302,7 +321,7 @@ final class SliceWriter {
         }
     }
 
-    /** Number of pages that the index of a file with {@code count} excerpts gets with so many more. */
+    /** Number of index pages that a file with {@code count} excerpts gains when {@code more} are appended. */
     static int indexPages(long count, long more) {
         return (int) ((count + more + 1) / EXCERPTS_PER_INDEX_PAGE - count / EXCERPTS_PER_INDEX_PAGE);
     }
@@ -320,7 +339,10 @@ final class SliceWriter {
         into.checkPlace(appended);
     }
 
-    /** Forces every file touched since the last force, and the directory if a file is new. Then reads the last excerpt back. */
+    /**
+     * Fsyncs every file written since the last fsync, and the directory if a file is new. Then reads the last excerpt
+     * back.
+     */
     void force() throws IOException {
         if (touched.isEmpty()) {
             return;
@@ -332,7 +354,7 @@ final class SliceWriter {
             archive.disk().forceDirectory(folder.path());
         }
         try (FileLease lease = files.lease()) {
-            // If another disk or a copy lies over the folder, nobody finds the open files again.
+            // Read by path: if another disk or a copy now covers the folder, the open files can't be found again.
             if (!EndMark.of(lease, appended).isIn(folder)) {
                 throw new ArchiveException(
                         ArchiveException.Kind.DAMAGED, "what was just forced isn't in " + folder + ", but elsewhere");

@@ -25,8 +25,8 @@ import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The newest part of an archive of one stripe in memory: the excerpts that a single roll file would have. It is read by the same code as files are.
- * Immutable; any thread.
+ * A part of a one-stripe archive in memory, as the excerpts that a single roll file would have. The shared queue stores
+ * young streams in this form, so that the code which reads files can read them too. Immutable; any thread.
  */
 public final class SmallArchive {
     private final Generation generation;
@@ -41,7 +41,7 @@ public final class SmallArchive {
         view = new ArchiveView(totals.last, totals, MissingFiles.NONE, 0);
     }
 
-    /** The archive with these excerpts; null unless all of them are good. */
+    /** Parses concatenated excerpts. Returns null if any of them is damaged. */
     public static @Nullable SmallArchive of(Generation generation, byte[] bytes) {
         ArchiveTotals totals = new ArchiveTotals();
         Excerpt excerpt = new Excerpt();
@@ -59,7 +59,7 @@ public final class SmallArchive {
         return new SmallArchive(generation, bytes, ends.build().toArray(), totals);
     }
 
-    /** Loads the excerpt at a place, and gives its length; 0 if there is no good one. */
+    /** Loads the excerpt at an offset, and returns its length; 0 if it is truncated or damaged. */
     static int load(byte[] bytes, int at, Excerpt into) {
         int left = bytes.length - at;
         int length = left < ExcerptCodec.HEAD_BYTES ? 0 : ExcerptCodec.intAt(bytes, at + ExcerptCodec.LENGTH_AT);
@@ -70,17 +70,17 @@ public final class SmallArchive {
         return into.check(length) ? length : 0;
     }
 
-    /** The totals at the end. Nobody changes them. */
+    /** The totals at the end. Must not be modified. */
     public ArchiveTotals totals() {
         return view.end();
     }
 
-    /** The excerpts, one behind the other. Nobody changes them. */
+    /** The concatenated excerpts. Must not be modified. */
     public byte[] bytes() {
         return bytes;
     }
 
-    /** Reads from the excerpts, or gives {@code nothing} if there are none. */
+    /** Runs a read on the excerpts, or returns the value of {@code nothing} if there are none. */
     public <T> T read(Supplier<T> nothing, Function<ReaderLease, T> read) {
         return ends.length == 0 ? nothing.get() : read.apply(new Lease());
     }
@@ -109,12 +109,15 @@ public final class SmallArchive {
         return read(() -> Position.ZERO, lease -> new ArchiveSearch(lease).entryOf(0, ordinal, after));
     }
 
-    /** Begins an archive that goes on from some totals. */
+    /** Starts building an archive that continues after the given totals. */
     public static Longer after(Generation generation, ArchiveTotals before) {
         return new Longer(generation, before);
     }
 
-    /** Appends excerpts. A waypoint stands first, and wherever a folder would begin a new file. One thread. */
+    /**
+     * Builds a {@link SmallArchive} by appending excerpts. Writes a waypoint first, and wherever a folder would begin a
+     * new file. One thread.
+     */
     public static final class Longer {
         private final Generation generation;
         private final ByteArrayOutputStream out = new ByteArrayOutputStream();
@@ -129,7 +132,7 @@ public final class SmallArchive {
             totals.end = 0;
         }
 
-        /** The totals so far. Nobody changes them. */
+        /** The totals so far. Must not be modified. */
         public ArchiveTotals totals() {
             return totals;
         }
@@ -174,7 +177,11 @@ public final class SmallArchive {
             }
         }
 
-        /** @param counts false for an excerpt that the totals have already */
+        /**
+         * Appends an existing excerpt unchanged.
+         *
+         * @param counts false if the totals already include the excerpt
+         */
         void copy(int cycle, Excerpt excerpt, boolean counts) {
             roll(cycle);
             out.write(excerpt.bytes(), 0, excerpt.length());

@@ -12,8 +12,9 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Makes one {@link SmallArchive} of parts. Each part begins with a waypoint, which tells what came before. So parts may overlap, and the
- * ordinals of a part that is missing become a loss. One thread.
+ * Concatenates parts of a stream's archive, such as a body and its pieces, into one {@link SmallArchive}. Each part
+ * begins with a waypoint, which has the totals before the part. So parts may overlap, and a missing part is noticed:
+ * its ordinals are recorded as lost. One thread.
  */
 public final class Splice {
     /** Blocks with fewer events and bytes than these are compressed anew with their neighbours. */
@@ -26,7 +27,7 @@ public final class Splice {
     private final Position start;
     private final Excerpt excerpt = new Excerpt();
     private boolean repeatsLosses;
-    /** Null unless events are compressed anew. */
+    /** The position below which checkpoints are dropped; null unless {@link #packing} was called. */
     private @Nullable Position checkpointsFrom;
 
     /** Events that wait for their block. */
@@ -38,7 +39,7 @@ public final class Splice {
 
     private long knownOrdinal;
 
-    /** @param before the archive goes on from these totals, and leaves out what they count */
+    /** @param before the totals after which the result begins; events that they count are skipped */
     public Splice(Generation generation, ArchiveTotals before) {
         this.generation = generation;
         archive = SmallArchive.after(generation, before);
@@ -60,7 +61,10 @@ public final class Splice {
         return before;
     }
 
-    /** Keeps the losses after the last event of the start, although the start counts them. Readers learn of a loss with the next event. */
+    /**
+     * Makes the result repeat the records of losses that directly follow its start, although the starting totals count
+     * them. Readers need those records, because they get a gap together with the next event.
+     */
     public Splice forReaders() {
         repeatsLosses = true;
         return this;
@@ -72,7 +76,7 @@ public final class Splice {
         return this;
     }
 
-    /** Adds the next part, up to its first bad excerpt. */
+    /** Adds the next part, up to its first damaged excerpt. */
     public void add(byte[] part) {
         known = last();
         knownOrdinal = ordinal();
@@ -90,7 +94,7 @@ public final class Splice {
         }
     }
 
-    /** Called once. */
+    /** Returns the result. Call this only once. */
     public SmallArchive end() {
         flush();
         return archive.end();

@@ -45,32 +45,35 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The archive of one stream's incarnation on disk.
+ * The archive of one generation of a stream, in its folder on disk.
  *
- * <p>An archive is a row of roll files, one for each day or hour of event ids, or for many days of a slow stream ({@link FileBounds}). Files consist of excerpts with a CRC: blocks of events, or single ones. Every file begins
- * with a waypoint, which has the totals of everything before it. So each file proves what the one before must hold.
+ * <p>An archive is a sequence of roll files: one for each day or hour of event ids, or one for many days of a slow
+ * stream ({@link FileBounds}). Files consist of excerpts with a CRC, most of which are blocks or single events. Every
+ * file begins with a waypoint, which has the totals of everything before it. So each file shows what the previous one
+ * must hold.
  *
- * <p><b>An event comes in</b> with a slice of a fold. {@link SliceWriter} makes room on the disk ({@link Preallocation}), appends the slice,
- * forces the files that it touched, and looks whether the last excerpt is where other programs would find it ({@link EndMark}). Only then is
- * the event published: a new {@link ArchiveView} takes the place of the old one, and W with it.
+ * <p><b>Writing.</b> A fold supplies a slice. {@link SliceWriter} reserves disk space ({@link Preallocation}), appends
+ * the slice, and fsyncs the files. It then checks that the last excerpt can be found under the file's path ({@link
+ * EndMark}). Only then are the events published: a new {@link ArchiveView}, with the new W, replaces the old one.
  *
- * <p><b>The end is proven, never assumed.</b> At the first use {@link Recovery} finds the end by reading forward, and cuts off what can't be
- * trusted. Before each fold and each trim, {@link #prove} asks whether the folder is still this stream's ({@link KnownDirectory}), and
- * whether the files still end as they did. If they don't, the end is searched for again. W doesn't go back then, but
- * {@link #readableThrough} does, and the fold writes the events above it once more.
+ * <p><b>The end is verified, never assumed.</b> At the first use, {@link Recovery} finds the end by reading forward,
+ * and cuts off anything that can't be trusted. Before each fold and each trim, {@link #prove} checks that the folder
+ * still belongs to this stream ({@link KnownDirectory}), and that the files still have the same end. If the end
+ * differs, recovery runs again. W doesn't go back then, but {@link #readableThrough} does, and the fold writes the
+ * missing events again.
  *
- * <p><b>After any failed write</b> nothing behind the published end is trusted, also if it looks good: the system may have dropped what it
- * couldn't write. The next call cuts that off first.
+ * <p><b>After a failed write</b>, nothing after the published end is trusted, even if it looks intact: the operating
+ * system may have dropped pages that it couldn't write. The next write first cuts that part off.
  *
- * <p><b>An event is found</b> by its id: {@link ArchiveSearch} picks the file and halves its range. {@link ForwardRead} reads on from there,
- * over files and holes, and tells each hole as a gap.
+ * <p><b>Reading.</b> {@link ArchiveSearch} finds an id by binary search. {@link ForwardRead} reads on from there,
+ * across files and holes, and reports each hole as a gap.
  *
- * <p>Several threads may read at once, beside the one that writes. Every call but the figures blocks. An archive costs little while its
- * files are closed; they open when they are needed.
+ * <p>Several threads may read at once, beside the one that writes. All methods block, except those that return
+ * positions and sizes from the view. The files are opened on demand, and an archive with closed files costs little.
  */
 public final class StreamArchive implements ArchiveAppender, ArchiveCopy.Source {
 
-    /** The longest tail that opens no files. */
+    /** Largest tail that is read without opening the queue library. */
     private static final int PLAIN_EVENTS_MAX = 1_000;
 
     private final Archive archive;
@@ -81,10 +84,10 @@ public final class StreamArchive implements ArchiveAppender, ArchiveCopy.Source 
     private final OpenFiles files;
     private final Holes holes = new Holes();
 
-    /** A plain read leaves no open files that would tell of it. */
+    /** Set by every use, also by a read that keeps no file open. */
     private volatile boolean isUsed;
 
-    /** Held during every call that writes, and while the end is searched for. */
+    /** Held during every write, and during recovery. */
     private final JobLock writing = new JobLock();
     // Written under `writing`, read by any thread.
     private volatile ArchiveView view = ArchiveView.EMPTY;
@@ -94,13 +97,19 @@ public final class StreamArchive implements ArchiveAppender, ArchiveCopy.Source 
 
     // Guarded by `writing`.
     private final SliceWriter writer;
-    /** How the published end looks on disk. */
+    /** The fingerprint of the published end, to verify that the files still have it. */
     private EndMark mark = EndMark.NONE;
-    /** Mark of the end that W stands for. Differs from {@link #mark} until lost events are folded again. */
+    /**
+     * The fingerprint of the end at W. Differs from {@link #mark} after files were lost, until their events are folded
+     * again.
+     */
     private EndMark markOfWatermark = EndMark.NONE;
-    /** True if a write failed: nothing behind the published end is trusted. */
+    /** True after a failed write, until the repair: nothing after the published end is trusted. */
     private boolean inDoubt;
-    /** True if a power loss could bring a replaced file back. */
+    /**
+     * True if a sweep has replaced a file and the directory isn't fsynced yet, so a power loss could bring the old file
+     * back.
+     */
     private boolean isSwapUnforced;
 
     public StreamArchive(Archive archive, StreamRecord record, Path path) {
@@ -114,7 +123,7 @@ public final class StreamArchive implements ArchiveAppender, ArchiveCopy.Source 
         writer = new SliceWriter(files, archive, folder);
     }
 
-    // ---- figures
+    // ---- positions and sizes
 
     @Override
     public StreamId id() {
@@ -199,9 +208,12 @@ public final class StreamArchive implements ArchiveAppender, ArchiveCopy.Source 
         return opened ? totals() : Objects.requireNonNullElseGet(CleanClose.read(path()), ArchiveTotals::new);
     }
 
-    // ---- the end, found and proven
+    // ---- recovery and verification
 
-    /** Tells, before the opening, of an event that was forced. Damage before that is then a hole, and not taken for a torn end. */
+    /**
+     * Names an event that is known to be fsynced. Recovery then treats damage before that event as a hole, not as a
+     * torn end. Call this before the archive opens.
+     */
     public void wasForcedThrough(Position event) {
         knownForced = event;
     }
@@ -224,9 +236,9 @@ public final class StreamArchive implements ArchiveAppender, ArchiveCopy.Source 
     }
 
     /**
-     * Makes sure that the folder belongs to this stream. The files in it aren't looked at.
+     * Verifies that the folder belongs to this stream. Doesn't check the roll files.
      *
-     * @throws ArchiveException if that isn't so
+     * @throws ArchiveException if the folder is missing or belongs to another stream
      */
     public void proveFolder() {
         files.throwIfGone();
@@ -250,7 +262,7 @@ public final class StreamArchive implements ArchiveAppender, ArchiveCopy.Source 
         }
     }
 
-    /** Finds the end that the files prove, at the first use and after some were lost. */
+    /** Finds and publishes the end that the files really have, at the first use and after files were lost. */
     private void recover() {
         proveFolder();
         ArchiveTotals marker = CleanClose.read(folder.path());
@@ -263,7 +275,10 @@ public final class StreamArchive implements ArchiveAppender, ArchiveCopy.Source 
         opened = true;
     }
 
-    /** Removes everything behind the published end. False if the files aren't what they were. */
+    /**
+     * Removes everything after the published end. Returns false if the files have changed in other ways, and need a
+     * full recovery.
+     */
     private boolean repair() {
         ArchiveTotals end = view.end().copy();
         if (!recovery().cut(end, files::has)) {
@@ -307,7 +322,10 @@ public final class StreamArchive implements ArchiveAppender, ArchiveCopy.Source 
         }
     }
 
-    /** Notes a loss: files, or the end of one, were taken away since the last clean stop, or while the server runs. */
+    /**
+     * Records that the archive ends earlier than it did: files were removed or truncated since the last clean stop, or
+     * while the server was running.
+     */
     private void shortened(ArchiveTotals known, ArchiveTotals found) {
         lostEnd = lostEnd.and(known);
         String what = "lacks what it held: W was " + folder.idText(known.last) + ", what is left ends at "
@@ -328,7 +346,8 @@ public final class StreamArchive implements ArchiveAppender, ArchiveCopy.Source 
     }
 
     /**
-     * True if the files end as they did when W was published, or if the archive isn't open. False also if lost files are there again.
+     * True if the files still have the published end, or if the archive isn't open yet. False if that end is gone, and
+     * also if lost files have come back.
      */
     public boolean endsAsItDid() {
         writing.lock();
@@ -400,8 +419,9 @@ public final class StreamArchive implements ArchiveAppender, ArchiveCopy.Source 
     }
 
     /**
-     * Reads a page. Refuses a damaged one while the files don't end as they did. That isn't called damage yet: the files may come back, or
-     * the live log may still have the events. The next fold finds out.
+     * Reads a page, and records its damaged ranges for mending. Throws instead if the page has damage and the archive's
+     * end has changed. That isn't reported as a gap yet, because the files may come back, or the live log may still
+     * have the events. The next fold decides.
      */
     private ArchivePage page(Position after, Position through, Function<ArchiveRead, ArchivePage> read) {
         ArchivePage page = read(
@@ -471,7 +491,10 @@ public final class StreamArchive implements ArchiveAppender, ArchiveCopy.Source 
         change(() -> writer.producers(requests, files.reserveBytes()));
     }
 
-    /** Notes that a copy lacks events up to a position, without knowing their ordinals. An event must follow before the next publication. */
+    /**
+     * Marks a hole in an archive that is copied from a damaged one: events up to a position are missing, and their
+     * ordinals are unknown. An event must follow before the next publication.
+     */
     public void appendHole(Position through) {
         change(() -> writer.hole(through));
     }
@@ -490,7 +513,7 @@ public final class StreamArchive implements ArchiveAppender, ArchiveCopy.Source 
         void run() throws IOException;
     }
 
-    /** Runs a change, after the repair that an earlier failure left to do. */
+    /** Runs a write under the lock. First repairs the files if an earlier write has failed. */
     private void change(Change change) {
         writing.lock();
         try {
@@ -508,7 +531,7 @@ public final class StreamArchive implements ArchiveAppender, ArchiveCopy.Source 
         }
     }
 
-    /** After a failure, everything that wasn't published is in doubt. */
+    /** Runs a write. If it fails, marks everything that wasn't published as untrusted. */
     private void write(Change change) {
         files.throwIfGone();
         try {
@@ -532,7 +555,7 @@ public final class StreamArchive implements ArchiveAppender, ArchiveCopy.Source 
                 }
                 forceSwap();
                 writer.force();
-                // An older copy may have been laid over the files since the fold began.
+                // An older copy may have replaced the files since the fold began.
                 if (!mark.isIn(folder)) {
                     throw new ArchiveException(
                             ArchiveException.Kind.DAMAGED,
@@ -577,7 +600,10 @@ public final class StreamArchive implements ArchiveAppender, ArchiveCopy.Source 
         }
     }
 
-    /** A rebuild may have written several files before its first publication. */
+    /**
+     * Finds the archive's oldest event. Searches all files, because a rebuild may write several before its first
+     * publication.
+     */
     private Position firstEvent(FileLease lease, ArchiveTotals end) {
         for (int cycle : folder.cycles()) {
             Position first = MissingFiles.firstEvent(
@@ -616,7 +642,7 @@ public final class StreamArchive implements ArchiveAppender, ArchiveCopy.Source 
         }
     }
 
-    /** True if {@link #takeHoles} has something to give. */
+    /** True if reads have found new damage since the last call of {@link #takeHoles}. */
     public boolean hasNewHoles() {
         return holes.hasNew();
     }
@@ -647,7 +673,7 @@ public final class StreamArchive implements ArchiveAppender, ArchiveCopy.Source 
                 mended = new FileRewrite(folder, archive.blockBytes(), archive.disk(), files.reserveBytes())
                         .mend(mending, end);
             } catch (IOException e) {
-                // The file may be another one by now. The next look at the end finds that out.
+                // The file may already be replaced. The next verification of the end finds that out.
                 files.retire();
                 inDoubt = true;
                 throw Disk.failed("the archive of " + id + " can't be mended", e);
@@ -686,7 +712,7 @@ public final class StreamArchive implements ArchiveAppender, ArchiveCopy.Source 
         return new FolderSweep(this, archive, folder, files, erasure);
     }
 
-    /** Runs a step of a sweep while nothing is written, and the folder isn't deleted. */
+    /** Runs a step of a sweep under the write lock, so that no fold writes and the folder isn't deleted meanwhile. */
     void alone(Change step) throws IOException {
         writing.lock();
         try {
@@ -698,7 +724,10 @@ public final class StreamArchive implements ArchiveAppender, ArchiveCopy.Source 
         }
     }
 
-    /** Within {@link #alone}. The other file has the same excerpts by number, and is forced. */
+    /**
+     * Replaces a roll file with its swept copy, which must be fsynced and have the same excerpt numbers. Call this
+     * within {@link #alone}.
+     */
     void swap(ArchiveTotals copied, Path other) throws IOException {
         ArchiveTotals end = view.end().copy();
         boolean isNewest = copied.cycle == end.cycle;
@@ -724,8 +753,8 @@ public final class StreamArchive implements ArchiveAppender, ArchiveCopy.Source 
     // ---- checks and the end of use
 
     /**
-     * Looks quickly for missing files, as {@link QuickCheck#look} does, and notes them in {@link Archive#troubles}. The shared queue waits for
-     * no budget, because many streams depend on its few files.
+     * Checks quickly for missing files with {@link QuickCheck#look}, and reports them to {@link Archive#troubles}. The
+     * shared queue is exempt from the budget for these checks, because many streams depend on its few files.
      */
     public QuickCheck.Look look(QuickCheck.Look before) {
         return files.isDeleted()
@@ -774,7 +803,7 @@ public final class StreamArchive implements ArchiveAppender, ArchiveCopy.Source 
         writing.lock();
         try {
             if (opened && !view.isEmpty() && !inDoubt && Files.isDirectory(folder.path())) {
-                // The next start must know of a loss that no event has followed.
+                // If files were lost, the marker keeps the old end, so that the next start notices the loss too.
                 CleanClose.write(folder.path(), lostEnd.or(view.end()));
             }
             files.retire();
