@@ -10,6 +10,7 @@ import dev.tidemark.catalog.StreamRecord;
 import dev.tidemark.event.id.Position;
 import dev.tidemark.event.settings.StreamSettings;
 import dev.tidemark.runtime.Clock;
+import dev.tidemark.runtime.Workers;
 import dev.tidemark.tier.FormatMark;
 import dev.tidemark.tier.ObjectStore;
 import dev.tidemark.tier.Restore;
@@ -58,7 +59,7 @@ public final class TierStart {
     public static <T> Future<T> onWorker(Vertx vertx, String poolName, Callable<T> step) {
         WorkerExecutor pool = pool(vertx, poolName, WORKERS);
         // Vert.x interrupts the threads of a pool that nobody refers to.
-        return pool.executeBlocking(step, false).eventually(pool::close);
+        return Workers.of(pool).call(step).eventually(pool::close);
     }
 
     /** Refuses a start without a tier if only a tier has the older events of the data directory. */
