@@ -7,6 +7,7 @@ import dev.tidemark.server.config.ConfigurationException;
 import dev.tidemark.server.config.ConfigurationKey;
 import dev.tidemark.server.config.ConfigurationLoader;
 import dev.tidemark.server.config.LogFormat;
+import dev.tidemark.server.health.HeapPeaks;
 import dev.tidemark.server.health.HeapWatch;
 import java.nio.file.Path;
 import java.util.LinkedHashMap;
@@ -72,6 +73,7 @@ final class ServeCommand implements Runnable {
         }
         LogFormat.use(configuration);
         HeapWatch.begin();
+        HeapPeaks.watch();
         Server server = Server.start(configuration);
         PrepareClasses.laterIfWanted();
         server.awaitStop();

@@ -81,10 +81,20 @@ class LauncherTest {
     }
 
     @Test
+    void theExperimentalFlagIsLeftOutWhereItMayBeRefused() throws Exception {
+        assertTrue(flags(25, Map.of(), "serve").contains("+UnlockExperimentalVMOptions -XX:G1ExpandBy"));
+        for (String flags : List.of(
+                flags(26, Map.of(), "serve"),
+                flags(17, Map.of("JDK_JAVA_OPTIONS", "-XX:-UnlockExperimentalVMOptions"), "serve"))) {
+            assertTrue(flags.contains("InvokesConcurrent -XX:FreqInlineSize"), flags);
+        }
+    }
+
+    @Test
     void aUsersShareOfPausesReplacesOurs() throws Exception {
-        assertTrue(flags(17, Map.of(), "serve").contains("-XX:GCTimeRatio=6"));
+        assertTrue(flags(17, Map.of(), "serve").contains("-XX:GCTimeRatio=3"));
         assertFalse(flags(17, Map.of("JDK_JAVA_OPTIONS", "-XX:GCTimeRatio=20"), "serve")
-                .contains("GCTimeRatio=6"));
+                .contains("GCTimeRatio=3"));
     }
 
     @ParameterizedTest
@@ -94,7 +104,7 @@ class LauncherTest {
         assertTrue(ours.size() >= 5, ours::toString);
         for (String flag : ours) {
             String users = flag.contains("=") ? flag.replaceFirst("=.*", "=7") : flag.replace("-XX:+", "-XX:-");
-            if (flag.matches(".*(IHOP|Occupancy|SerialGC).*")) {
+            if (flag.matches(".*(IHOP|Occupancy|SerialGC|Experimental).*")) {
                 // These have rules of their own.
                 continue;
             }
