@@ -77,19 +77,22 @@ final class StreamCount {
         taken.addAndGet(((long) streams + journals) * IDLE_BYTES);
     }
 
-    private void addIdle(KeeperStream stream, int more) {
-        boolean isJournal = stream.name().isJournal();
-        addIdle(isJournal ? 0 : more, isJournal ? more : 0);
+    /** Leaves the number of all streams alone, because other threads read that meanwhile. */
+    private void moveToIdle(KeeperStream stream, int more) {
+        idle.addAndGet(stream.name().isJournal() ? 0 : more);
+        taken.addAndGet(more * (IDLE_BYTES - room(stream)));
     }
 
     void woke(KeeperStream stream) {
-        addIdle(stream, -1);
-        addAnyway(stream);
+        if (stream.settings().isCollection()) {
+            collections.add(stream.id());
+        }
+        moveToIdle(stream, -1);
     }
 
     void rests(KeeperStream stream) {
-        remove(stream);
-        addIdle(stream, 1);
+        collections.remove(stream.id());
+        moveToIdle(stream, 1);
     }
 
     boolean isCrowded() {

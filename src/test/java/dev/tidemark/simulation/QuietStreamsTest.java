@@ -4,16 +4,24 @@ import static dev.tidemark.simulation.Plan.Kind.SERVER;
 import static dev.tidemark.simulation.Plan.Kind.SERVER_WITH_TIER;
 import static dev.tidemark.simulation.ShardScene.YOUNG;
 import static dev.tidemark.simulation.ShardScene.play;
+import static org.junit.jupiter.api.Assertions.assertDoesNotThrow;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import dev.tidemark.backend.Scrape;
 import dev.tidemark.event.id.Gap;
 import dev.tidemark.livelog.FakeLiveLog;
+import dev.tidemark.server.health.HealthChecks;
+import dev.tidemark.shard.ShardFigures;
 import java.io.IOException;
+import java.lang.reflect.RecordComponent;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.function.IntSupplier;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.function.Executable;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
@@ -129,5 +137,50 @@ class QuietStreamsTest {
             assertEquals(4, server.figures().idleStreams().getAsInt());
             assertFalse(server.kept("z/2").isIdle());
         });
+    }
+
+    @Test
+    void theMetricsCountStreamsThatBecomeIdleOrWakeDuringAScrape() throws Exception {
+        play(SERVER, YOUNG, server -> {
+            server.archive("a", "x");
+            server.archive("b", "x");
+            assertEquals(2, streamsInMetrics(server, () -> server.site.run(20_000)));
+            assertEquals(2, server.figures().idleStreams().getAsInt());
+            assertEquals(2, streamsInMetrics(server, () -> server.archive("a", "y")));
+        });
+    }
+
+    /** Runs {@code meanwhile} when the scrape has read the number of idle streams. */
+    private static double streamsInMetrics(ShardScene server, Executable meanwhile) {
+        ShardFigures real = server.figures();
+        IntSupplier idleBefore = () -> {
+            int idle = real.idleStreams().getAsInt();
+            assertDoesNotThrow(meanwhile);
+            return idle;
+        };
+        List<Object> parts = new ArrayList<>();
+        for (RecordComponent part : ShardFigures.class.getRecordComponents()) {
+            parts.add(
+                    part.getName().equals("idleStreams")
+                            ? idleBefore
+                            : assertDoesNotThrow(() -> part.getAccessor().invoke(real)));
+        }
+        ShardFigures slow = (ShardFigures)
+                assertDoesNotThrow(() -> ShardFigures.class.getConstructors()[0].newInstance(parts.toArray()));
+        Scrape scrape = new Scrape();
+        new HealthChecks(
+                        slow,
+                        server.site.owner.configuration,
+                        none -> {},
+                        List::of,
+                        false,
+                        real.retentionClock(),
+                        () -> false)
+                .measure(scrape);
+        return Double.parseDouble(scrape.text()
+                .split("\ntidemark_streams ", -1)[1]
+                .lines()
+                .findFirst()
+                .orElseThrow());
     }
 }

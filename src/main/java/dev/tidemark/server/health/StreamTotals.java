@@ -10,7 +10,7 @@ import java.util.List;
 /**
  * Figures over all streams, collected in one walk for one answer of {@code /metrics}. The walk does no I/O.
  *
- * @param streams number of streams
+ * @param streams number of streams, with those that are being created
  * @param idle number of those that are idle
  * @param overRetained events that retention wants gone but that aren't folded
  * @param foldLagMs age of the oldest event that isn't folded
@@ -25,7 +25,8 @@ record StreamTotals(int streams, int idle, long overRetained, long foldLagMs, lo
     /** @param prefixes beginnings of the names of streams that have figures of their own */
     static StreamTotals of(ShardFigures shard, List<String> prefixes) {
         int idle = shard.idleStreams().getAsInt();
-        int streams = idle;
+        // The walk would miss the streams that become idle meanwhile, and count twice those that wake.
+        int streams = shard.streams().count();
         long overRetained = 0;
         long foldLagMs = 0;
         long nowMs = shard.reads().nowMs();
@@ -44,7 +45,6 @@ record StreamTotals(int streams, int idle, long overRetained, long foldLagMs, lo
             } catch (Problem deletedMeanwhile) {
                 continue;
             }
-            streams += stream.name().isJournal() ? 0 : 1;
             overRetained += shard.fold().status(stream).overRetained();
             archiveBytes += shard.archive().bytes(stream.id());
         }
