@@ -80,6 +80,9 @@ final class RestoreCommand implements Callable<Integer> {
             ObjectStore store =
                     WithDeleted.of(StoreUrl.store(backup), withDeleted, System.currentTimeMillis(), terminal::note);
             List<String> leftOut = OfflineRestore.run(store, data, acceptsLoss, this::report, terminal::note);
+            if (acceptsLoss) {
+                OfflineRestore.renewLifetimes(data, System.currentTimeMillis());
+            }
             leftOut.forEach(terminal::note);
             members = leftOut.size();
             BackupRun.warning(store).ifPresent(terminal::note);

@@ -34,6 +34,7 @@ import java.util.Set;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
+import java.util.function.ToLongBiFunction;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
@@ -116,17 +117,37 @@ public final class OfflineRestore {
     }
 
     /**
+     * Lets {@code expire_after} begin anew for the streams that aren't finished, after an accepted loss. Without that option, the gap at the
+     * backup's end has this effect. The shared queue of a tier stays as it is. Blocks.
+     */
+    public static void renewLifetimes(Path directory, long nowMs) throws IOException {
+        visit(directory, (records, streams) -> {
+            streams.filter(stream -> stream.isDirect
+                            && stream.record.adoption() == null
+                            && lifetimeMs(stream.record) != Units.NONE
+                            && endedMs(stream, false) == Long.MAX_VALUE)
+                    .map(Found::record)
+                    .forEach(record -> records.update(record.with(record.lifeAfter(nowMs, 0, record.keyGoneMs()))));
+            return 0;
+        });
+    }
+
+    private static long lifetimeMs(StreamRecord record) {
+        return record.settings().get(Setting.EXPIRE_AFTER) instanceof Long ms ? ms : Units.NONE;
+    }
+
+    /**
      * Counts the restored streams that a server will delete at its start, because their {@code expire_at} or {@code expire_after} is over. A stream that isn't
-     * finished doesn't count: it may have had appends since the backup, so its time begins anew. Blocks.
+     * finished counts only with an accepted loss. Otherwise it may have had appends since the backup, so its time begins anew. Blocks.
      */
     public static long expired(Path directory, long nowMs) throws IOException {
-        return count(
-                directory,
-                stream -> (stream.record.settings().get(Setting.EXPIRE_AT) instanceof Long atMs && atMs <= nowMs)
-                        || (stream.record.settings().get(Setting.EXPIRE_AFTER) instanceof Long lifetimeMs
-                                && lifetimeMs != Units.NONE
-                                && stream.record.lifeFromMs() <= nowMs - lifetimeMs
-                                && endedMs(stream.record, stream.archive) <= nowMs - lifetimeMs));
+        return count(directory, stream -> {
+            long lifetimeMs = lifetimeMs(stream.record);
+            return (stream.record.settings().get(Setting.EXPIRE_AT) instanceof Long atMs && atMs <= nowMs)
+                    || (lifetimeMs != Units.NONE
+                            && stream.record.lifeFromMs() <= nowMs - lifetimeMs
+                            && endedMs(stream, stream.isLossAccepted) <= nowMs - lifetimeMs);
+        });
     }
 
     /** Counts the restored streams that lie only in the shared queue. Blocks. */
@@ -134,9 +155,20 @@ public final class OfflineRestore {
         return count(directory, Found::isYoung);
     }
 
-    private record Found(StreamRecord record, boolean isYoung, Supplier<ArchiveReader> archive) {}
+    private record Found(
+            StreamRecord record,
+            boolean isDirect,
+            boolean isYoung,
+            boolean isLossAccepted,
+            Supplier<ArchiveReader> archive) {}
 
     private static long count(Path directory, Predicate<Found> counts) throws IOException {
+        return visit(directory, (records, streams) -> streams.filter(counts).count());
+    }
+
+    @CanIgnoreReturnValue
+    private static long visit(Path directory, ToLongBiFunction<StreamRecords, Stream<Found>> visitor)
+            throws IOException {
         try (DataDirectory data = DataDirectory.open(directory);
                 Archive archives = new Archive(data.archive(), LIMITS)) {
             StreamRecords records = new StreamRecords(data.archive());
@@ -146,32 +178,47 @@ public final class OfflineRestore {
                     .map(StreamRecord::id)
                     .filter(stream -> !queue.catalog().hasFolder(stream))
                     .collect(Collectors.toSet());
-            return Stream.concat(
-                            folders.stream()
-                                    .filter(record -> direct.contains(record.id()))
-                                    .map(record -> new Found(record, false, () -> archives.stream(record))),
-                            queue.catalog().streams(all -> true).stream()
-                                    .filter(record -> !direct.contains(record.id()))
-                                    .map(record -> new Found(
-                                            record,
-                                            !queue.catalog().hasFolder(record.id())
-                                                    && !record.id().name().isJournal(),
-                                            () -> Objects.requireNonNull(queue.archive(record.id())))))
-                    .filter(counts)
-                    .count();
+            AcceptedLoss loss = AcceptedLoss.in(data);
+            Predicate<StreamRecord> isAccepted = record ->
+                    loss != null && !loss.except().contains(record.id().generation());
+            Stream<Found> streams = Stream.concat(
+                    folders.stream()
+                            .filter(record -> direct.contains(record.id()))
+                            .map(record -> new Found(
+                                    record, true, false, isAccepted.test(record), () -> archives.stream(record))),
+                    queue.catalog().streams(all -> true).stream()
+                            .filter(record -> !direct.contains(record.id()))
+                            .map(record -> new Found(
+                                    record,
+                                    false,
+                                    !queue.catalog().hasFolder(record.id())
+                                            && !record.id().name().isJournal(),
+                                    isAccepted.test(record),
+                                    () -> Objects.requireNonNull(queue.archive(record.id())))));
+            return visitor.applyAsLong(records, streams);
         }
     }
 
-    /** The time of a stream's finish, or since when an adopted key is gone; {@link Long#MAX_VALUE} if the stream may go on. */
-    private static long endedMs(StreamRecord record, Supplier<ArchiveReader> archive) {
+    /**
+     * The time of a stream's finish, or since when an adopted key is gone; {@link Long#MAX_VALUE} if the stream may go on.
+     *
+     * @param isWhole true if any last event counts as the end
+     */
+    private static long endedMs(Found stream, boolean isWhole) {
+        StreamRecord record = stream.record;
         if (record.adoption() != null) {
             return record.keyGoneMs() == 0 ? Long.MAX_VALUE : record.keyGoneMs();
         }
         if (record.id().generation().isAdopted()) {
             return record.lifeFromMs();
         }
-        Chunk last =
-                archive.get().readReverse(Position.MAX, Position.ZERO, 1, 1).events();
+        Chunk last = stream.archive
+                .get()
+                .readReverse(Position.MAX, Position.ZERO, 1, 1)
+                .events();
+        if (isWhole) {
+            return last.count() == 0 ? 0 : last.position(last.count() - 1).ms();
+        }
         Finish finish = last.count() == 0 ? null : Finish.of(last.event(last.count() - 1));
         return finish == null ? Long.MAX_VALUE : finish.id().ms();
     }

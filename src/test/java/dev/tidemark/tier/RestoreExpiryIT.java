@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import dev.tidemark.server.OfflineRestore;
 import dev.tidemark.support.Command;
 import dev.tidemark.support.ServerProcess;
+import dev.tidemark.support.build.Nightly;
 import dev.tidemark.support.client.Api;
 import java.io.IOException;
 import java.math.BigInteger;
@@ -19,7 +20,7 @@ import java.util.Random;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** {@code restore} of a tier counts the streams that will expire, in the shared queue and in folders. */
+/** {@code restore} counts the streams that will expire, in the shared queue and in folders. */
 class RestoreExpiryIT {
     @TempDir
     Path dir;
@@ -74,6 +75,49 @@ class RestoreExpiryIT {
                                     api.get(Api.stream(stream) + "/tail").status() == 404)
                             .toList());
         }
+    }
+
+    @Test
+    @Nightly
+    void anAcceptedLossDeletesNoOpenStreamUnannounced() throws IOException {
+        String tier = dir.resolve("tier").toUri().toString();
+        String backup = dir.resolve("backup").toString();
+        Map<String, String> twoHoursAgo = Map.of(
+                "TIDEMARK_TIER_URL",
+                tier,
+                "TIDEMARK_ARCHIVE_YOUNG_BYTES",
+                "8KiB",
+                "TIDEMARK_TEST_CLOCK_OFFSET",
+                "-7200s");
+        try (ServerProcess server = ServerProcess.start(dir.resolve("old"), twoHoursAgo)) {
+            Api api = server.api();
+            append(api, "finished", "expire_after=1h&finish=done", "1");
+            append(api, "open", "expire_after=1h", "1");
+            append(api, "later", "expire_after=3h", "1");
+            Command.against(server.url(), "backup", backup).succeeded();
+            assertEquals(ServerProcess.TERMINATED, server.terminate());
+        }
+
+        assertAcceptedLossExpires(backup, "of-backup", List.of("finished"));
+        // The shared queue of a tier is restored as it is.
+        assertAcceptedLossExpires(tier, "of-tier", List.of("finished", "open"));
+    }
+
+    private void assertAcceptedLossExpires(String source, String folder, List<String> expected) throws IOException {
+        Path data = dir.resolve(folder);
+        String said = Command.run(List.of("restore", source, "--data", data.toString(), "--accept-loss"))
+                .succeeded()
+                .text();
+        try (ServerProcess server = ServerProcess.start(data)) {
+            Api api = server.api();
+            assertEquals(
+                    expected,
+                    List.of("finished", "open", "later").stream()
+                            .filter(stream ->
+                                    api.get(Api.stream(stream) + "/tail").status() == 404)
+                            .toList());
+        }
+        assertTrue(said.endsWith("; " + expected.size() + " will expire at the first start\n"), said);
     }
 
     private static long expiredAfter(Path data, Duration fromNow) throws IOException {
