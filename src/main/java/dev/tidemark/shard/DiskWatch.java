@@ -233,10 +233,13 @@ public final class DiskWatch {
             archiveNeededBytes = (space.totalBytes() == archiveTotalBytes ? needed : FOLD_BYTES_MIN) + RELIEF_BYTES;
             press(file, free, free - needed, rewriteBytes);
             shrinkIfDue(file, free, rewriteBytes);
+            // With enough free room, only a burst between two looks is refused.
+            String outlook = refusing
+                    ? "appends go on when " + ((needed + RELIEF_BYTES) >> 20) + " MiB are free"
+                    : "appends came too fast for the rest, so try again";
             String trouble = "the disk of " + file.directory() + " is nearly full: " + (free >> 20)
-                    + " MiB are free, and " + (needed >> 20) + " MiB are kept for the files of Redis and the archive;"
-                    + " appends go on when " + ((needed + RELIEF_BYTES) >> 20) + " MiB are free. "
-                    + remedy(rewriteBytes);
+                    + " MiB are free, and " + (needed >> 20) + " MiB are kept for the files of Redis and the archive; "
+                    + outlook + ". " + remedy(rewriteBytes);
             room.accept(refusing ? 0 : (free - needed + APPEND_BYTES_MIN) / COPIES, trouble);
             return refusing ? new State(Status.FAILING, "appends are refused: " + trouble) : new State(Status.OK, "");
         } catch (IOException e) {

@@ -1,6 +1,7 @@
 package dev.tidemark.shard;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.tidemark.archive.Archive;
@@ -47,6 +48,18 @@ class DiskWatchTest {
         look(watch, 120);
         assertEquals((24 + 16) * MIB / 3, leftBytes);
         assertTrue(watch.state().status() != Status.FAILING, watch.state().detail());
+    }
+
+    @Test
+    void theRefusalOfABurstAsksForNoRoomThatIsFreeAlready() throws IOException {
+        DiskWatch watch = watch(true);
+        look(watch, 150);
+        assertTrue(leftBytes > 0, "only a burst is refused");
+        assertFalse(trouble.contains("go on when"), trouble);
+        assertTrue(trouble.contains("appends came too fast for the rest"), trouble);
+
+        look(watch, 90);
+        assertTrue(trouble.contains("appends go on when 112 MiB are free"), trouble);
     }
 
     @Test
