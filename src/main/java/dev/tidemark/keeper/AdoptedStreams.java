@@ -12,7 +12,7 @@ import io.vertx.core.Future;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** Takes entries of other programs to the keepers that own their streams. */
+/** Passes the entries that other programs wrote to Redis to the keepers of the adopted streams. */
 public final class AdoptedStreams implements TakeIn {
     private final KeeperGroup keepers;
     private final StreamDirectory streams;
@@ -34,7 +34,10 @@ public final class AdoptedStreams implements TakeIn {
                         : notes.note(stream).map(note -> end.with(note == null ? copiedNote(stream) : note)));
     }
 
-    /** The part of a note that the stream's record has, and with it a tier and a backup. */
+    /**
+     * Rebuilds a key's note from the stream's record, which has a part of it. Unlike the note, the record is also in
+     * the tier and in backups. Null if the record has none.
+     */
     private static @Nullable KeyNote copiedNote(LiveStream stream) {
         StreamRecord.KeyEnds ends = ((KeeperStream) stream).entry.record().keyEnds();
         return ends == null ? null : new KeyNote(ends.began(), ends.lostThrough(), null, true);

@@ -6,7 +6,10 @@ import io.vertx.core.Promise;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
-/** Keeps the appends to a stream and its expiry apart: either appends are under way, or the expiry is being decided. Any thread. */
+/**
+ * A lock between a stream's appends and its expiry or deletion. Many appends may be in progress together, but none
+ * while the gate is closed. Any thread.
+ */
 final class AppendGate {
 
     private int appends;
@@ -42,7 +45,10 @@ final class AppendGate {
         }
     }
 
-    /** Runs a step once the appends under way have ended. Later ones wait. In the turn of the stream's name, as {@link #alone} is. */
+    /**
+     * Closes the gate, waits for the appends in progress, runs a step, and opens the gate again. The caller holds the
+     * lock of the stream's name.
+     */
     <T> Future<T> afterAppends(CallerContext callers, Supplier<Future<T>> step) {
         Promise<Void> opened = Promise.promise();
         Promise<Void> quiet = callers.promise();
@@ -63,7 +69,10 @@ final class AppendGate {
         opened.complete();
     }
 
-    /** Runs a step while appends wait. Does nothing if one is under way. */
+    /**
+     * Runs a step with the gate closed. Skips the step if an append is in progress, or the gate is closed already. The
+     * caller holds the lock of the stream's name.
+     */
     Future<Void> alone(Supplier<Future<Void>> step) {
         Promise<Void> opened = Promise.promise();
         synchronized (this) {

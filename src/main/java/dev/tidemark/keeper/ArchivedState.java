@@ -10,15 +10,21 @@ import io.vertx.core.Future;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** Tells a keeper what the archive proves, for the opening of a stripe. The fold implements this. */
+/** The state of a stream's archive, which a keeper needs to open a stripe. The fold implements this interface. */
 public interface ArchivedState {
-    /** Recovers the stream's archive, if that hasn't been done, and returns what the archive proves. Any thread. */
+    /** Recovers the stream's archive if necessary, and returns its state for one stripe. Any thread. */
     Future<Archived> recover(LiveStream stream, int stripe);
 
-    /** The requests of producers that the archive remembers up to W, for one stripe. Some of them may be too old. Any thread. */
+    /**
+     * The producers' requests that the archive has recorded for a stripe, up to the watermark. Some may have expired.
+     * Any thread.
+     */
     Future<List<StoredRequest>> requests(LiveStream stream, int stripe);
 
-    /** False if folded events can't be read here, as at an interim owner. Memory then keeps all that it can. */
+    /**
+     * False if this owner can't read archived events, as an interim owner can't. Memory then keeps as many events as
+     * possible.
+     */
     default boolean isHere() {
         return true;
     }
@@ -26,19 +32,29 @@ public interface ArchivedState {
     /** The newest event that the archive has; null if there is none. Any thread. */
     Future<@Nullable Event> newest(LiveStream stream);
 
-    /** A watermark that the archive once had, as a fold has told Redis; {@link Position#ZERO} if none is known. Any thread. */
+    /**
+     * A watermark that an earlier fold has written to Redis; {@link Position#ZERO} if none is known. The archive once
+     * reached that far. Any thread.
+     */
     default Future<Position> copiedSeam(LiveStream stream) {
         return Future.succeededFuture(Position.ZERO);
     }
 
     /**
-     * @param watermark W
-     * @param lastOrdinal ordinals up to this one must not be given again; 0 if there are none
-     * @param endOrdinal highest ordinal of the stripe that the archive accounts for; below {@code lastOrdinal} if files were lost
-     * @param open ordinals up to {@code lastOrdinal} that the archive doesn't account for; always empty if order is final on arrival
+     * The archive's state for one stripe. The archive <i>accounts for</i> an ordinal if it has the event, or a record
+     * that the ordinal is void or lost.
+     *
+     * @param watermark id of the newest archived event
+     * @param lastOrdinal ordinals up to this one must not be assigned again; 0 if there are none
+     * @param endOrdinal highest ordinal of the stripe that the archive accounts for; below {@code lastOrdinal} if files
+     *     were lost
+     * @param open ordinals up to {@code lastOrdinal} that the archive doesn't account for; always empty if order is
+     *     final on arrival
      * @param openAfter position below all events with an open ordinal, or with one above {@code lastOrdinal}
-     * @param untold a loss that is archived above W and that readers don't know of yet; null if there is none
-     * @param once the newest event that the archive is known to have had; above W if files were lost before the start
+     * @param untold a loss that is archived above the watermark, and isn't reported to readers yet; null if there is
+     *     none
+     * @param once the newest event that the archive is known to have had; above the watermark if files were lost before
+     *     the start
      */
     record Archived(
             Position watermark,

@@ -6,7 +6,10 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentSkipListMap;
 import org.jspecify.annotations.Nullable;
 
-/** All streams of a shard but the idle ones. Each request looks its stream up, so that takes no search in the order of names. Any thread. */
+/**
+ * The streams of a shard that aren't idle, by name. A hash map serves the look-up of each request, and a sorted map
+ * serves lists. Any thread.
+ */
 final class AwakeStreams {
     private final Map<String, KeeperStream> byName = new ConcurrentHashMap<>();
     private final ConcurrentSkipListMap<String, KeeperStream> inOrder = new ConcurrentSkipListMap<>();

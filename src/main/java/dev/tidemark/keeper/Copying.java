@@ -3,17 +3,26 @@ package dev.tidemark.keeper;
 import dev.tidemark.stream.Collected;
 import io.vertx.core.Future;
 
-/** The collections of a shard, as their sources see them. Any thread; futures complete on the caller's context. */
+/**
+ * The calls from streams to a shard's collections. A <i>source</i> is a stream whose events a collection copies. Any
+ * thread; futures complete on the caller's context.
+ */
 public interface Copying {
-    /** Tells that a stream's end may have moved, before its writer gets the response. */
+    /** Reports that a stream may have new events. Called before the stream's writer gets its response. */
     void advanced(KeeperStream stream);
 
     boolean isSource(KeeperStream stream);
 
-    /** Time after which an expiry should ask again; 0 if all events are copied. No append is under way. */
+    /**
+     * How long a source's expiry must wait before it checks again; 0 if all events are copied. Called while no append
+     * is in progress.
+     */
     Future<Long> delayOfExpiryMs(KeeperStream source);
 
-    /** Completes when each event has a copy or a notice. No append is under way. */
+    /**
+     * Completes when the collections have a copy of each of the source's events, or a notice in its place. Called while
+     * no append is in progress.
+     */
     Future<Void> beforeDeletion(KeeperStream source);
 
     /** See {@link dev.tidemark.stream.Streams#collected}. */

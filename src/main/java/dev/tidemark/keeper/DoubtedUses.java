@@ -9,19 +9,22 @@ import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.function.BiFunction;
 
 /**
- * The uses of streams while a jump of the clock is in doubt, as it is after a machine's sleep. Ids and records have the old time then. If the
- * jump is believed, the uses go on record with the new time; otherwise they are forgotten. Any thread, and one for {@link #settle}.
+ * Remembers the reads and writes of streams while a forward jump of the clock isn't trusted yet, as after a machine's
+ * sleep. Ids and records still get the old time then, so a stream in use could expire once the jump is accepted.
+ *
+ * <p>If the jump is accepted, the uses are written to the streams' records with the new time. Otherwise they are
+ * dropped. Any thread, but only one calls {@link #settle}.
  */
 final class DoubtedUses {
     private static final int WRITES_AT_ONCE = 256;
 
-    /** The last write and the last read by the machine's clock; 0 for none. */
+    /** The times of the last write and the last read, by the machine's clock; 0 for none. */
     record Use(long writeMs, long readMs) {
         private Use before(Use next) {
             return new Use(next.writeMs == 0 ? writeMs : next.writeMs, next.readMs == 0 ? readMs : next.readMs);
         }
 
-        /** Without the times that haven't become true. */
+        /** This use without the times that lie after {@code nowMs}. */
         private Use upTo(long nowMs) {
             return new Use(writeMs <= nowMs ? writeMs : 0, readMs <= nowMs ? readMs : 0);
         }
@@ -31,7 +34,7 @@ final class DoubtedUses {
 
     private final Clock clock;
     private final BiFunction<KeeperStream, Use, Future<Void>> store;
-    /** Sorted, so that a simulation repeats. */
+    /** Sorted, so that a simulation is deterministic. */
     private final Map<KeeperStream, Use> uses = new ConcurrentSkipListMap<>(
             Comparator.comparingLong(stream -> stream.id().generation().number()));
 
@@ -42,7 +45,7 @@ final class DoubtedUses {
         this.store = store;
     }
 
-    /** Notes anything that lets both lifetimes begin anew. */
+    /** Remembers a write, or another change that restarts the times until finish and expiry. */
     void written(KeeperStream stream) {
         if (stream.settings().lifetimeMs() != Units.NONE && !clock.doubt().isEmpty()) {
             uses.merge(stream, new Use(clock.latestMs(), 0), Use::before);
@@ -55,12 +58,12 @@ final class DoubtedUses {
         }
     }
 
-    /** True if the stream's record lacks a use that counts. */
+    /** True if the stream has a use at an accepted time that isn't in its record yet. */
     boolean isDue(KeeperStream stream) {
         return !uses.getOrDefault(stream, NONE).upTo(clock.wallMs()).equals(NONE);
     }
 
-    /** Stores or forgets some uses, once the doubt is over. Call it again and again. */
+    /** Stores or drops a batch of uses, once the jump is accepted or undone. Call it periodically. */
     void settle() {
         if (uses.isEmpty() || !storing.isComplete() || !clock.doubt().isEmpty()) {
             return;

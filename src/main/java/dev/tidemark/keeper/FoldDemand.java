@@ -6,7 +6,10 @@ import dev.tidemark.stream.StripeSnapshot;
 import java.util.Objects;
 import java.util.concurrent.atomic.AtomicReference;
 
-/** The reasons to fold a stream before its time. Any of its keepers raises the positions; any thread reads. */
+/**
+ * The requests to fold a stream earlier than scheduled. Any keeper of the stream raises the positions; any thread reads
+ * them.
+ */
 public final class FoldDemand {
     private final KeeperStream stream;
     private final AtomicReference<Position> finalEarly = new AtomicReference<>(Position.ZERO);
@@ -22,7 +25,7 @@ public final class FoldDemand {
         return soonThrough;
     }
 
-    /** Asks for a fold of all events in memory at once, because Redis has lost some that aren't folded, or soon will. */
+    /** Requests an immediate fold of all events in memory, because Redis has lost unfolded events, or soon will. */
     public void foldSoon() {
         ask(stream.newest());
     }
@@ -38,7 +41,7 @@ public final class FoldDemand {
         return Objects.requireNonNull(redisLacksThrough.get());
     }
 
-    /** Notes that Redis has lost some of the events up to this one, and asks for their fold. */
+    /** Records that Redis has lost some events up to {@code through}, and requests their fold. */
     public void redisLacks(Position through) {
         Position unused = redisLacksThrough.accumulateAndGet(through, Position::max);
         foldSoon();
@@ -49,13 +52,13 @@ public final class FoldDemand {
         return Objects.requireNonNull(finalEarly.get());
     }
 
-    /** Ends the window early for events at or below {@code through}, and asks for their fold at once. */
+    /** Ends the acceptance window early for the events up to {@code through}, and requests their immediate fold. */
     public void finalEarly(Position through) {
         Position unused = finalEarly.accumulateAndGet(through, Position::max);
         ask(Position.max(soonThrough, through));
     }
 
-    /** Ends the window early for all events that the stream has now. */
+    /** Ends the acceptance window early for all events that the stream has now. */
     public void endWindow() {
         finalEarly(stream.newest());
     }

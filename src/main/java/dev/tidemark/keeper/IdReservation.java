@@ -19,35 +19,45 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLong;
 
 /**
- * The promise "ids with a time below H may have been handed out". It is forced to disk and moved ahead some seconds at a time. A start
- * mints at or above the H of its predecessor, so that no id is given twice, whatever was lost. All keepers of a process share one; any
- * thread.
+ * Reserves time for ids, so that no id is assigned twice, even if Redis loses events. The <i>limit</i> is a time above
+ * all ids that may have been assigned. It is written to disk with fsync, and raised some seconds at a time. After a
+ * kill, new ids begin at or above the limit of the <i>predecessor</i>, the process that had the shard before. All
+ * keepers of a shard share one reservation; any thread.
  *
- * <p>An H far ahead of the clock was written while a clock was wrong. Such an H isn't needed if the last acknowledged entry of each stripe
- * is known for certain, and nothing of the predecessor can still arrive. Then each stripe goes on above its own last entry, and only
- * stripes that stored something at such a time stay ahead.
+ * <p>A limit far ahead of the clock was written while a clock was wrong. A start ignores such a limit if the last
+ * acknowledged entry of each stripe is known for certain, and no write of the predecessor can still arrive. Each stripe
+ * then continues above its own last entry, so only stripes that stored events at the wrong time stay ahead.
  */
 public final class IdReservation {
-    /** Distance between H and the time that is needed. */
+    /** The usual step by which the limit is raised. */
     static final long AHEAD_MS = 5_000;
-    /** Distance at which H is moved ahead in the background. */
+    /** The limit is raised in the background when ids come this close to it. */
     static final long LOW_MS = 2_000;
-    /** Step of H while ids are ahead of the clock. Less than a start takes, so that restarts don't drive ids further ahead. */
+    /**
+     * The smallest step of the limit, used while ids are ahead of the clock. A start takes longer than this, so
+     * restarts don't push ids further ahead.
+     */
     private static final long STEP_MS = 50;
-    /** No id is further ahead of a right clock. That bounds the lost ids if H is lost too. */
+    /**
+     * Most time by which an id is ahead of a correct clock. This bounds the ids of lost events if the limit is lost
+     * too.
+     */
     public static final long LEAD_MS_MAX = AHEAD_MS + LOW_MS + 1_000;
-    /** Largest distance between H and a right clock, except after a large burst. Smaller steps of the clock are followed at once. */
+    /**
+     * Most time by which the limit is ahead of a correct clock, except after a large burst. Smaller jumps of the clock
+     * are followed at once.
+     */
     private static final long AHEAD_MS_MAX = 15_000;
 
     private final Store store;
     private final Clock clock;
     private final long startMs;
-    /** Latest time that an id of ours can have, as far as is known. */
+    /** The predecessor's limit as it was stored; {@link EventId#LAST_MS} if that time isn't plausible. */
     private final long furthestMs;
 
     private final boolean cleanStart;
 
-    /** True if the data directory knows of no predecessor. Streams that are there all the same were restored. */
+    /** True if the data directory shows no predecessor. Any streams in it then come from a restore. */
     private final boolean first;
 
     private final Stop stop;
@@ -63,13 +73,14 @@ public final class IdReservation {
     private volatile long frontiersMs;
 
     /**
-     * @param startMs the predecessor's H: ids of this process start there
-     * @param cleanStart true if the predecessor stopped cleanly, so that nothing of it can still be on its way to Redis
+     * @param startMs the predecessor's limit: ids of this process start there
+     * @param cleanStart true if the predecessor stopped cleanly, so that none of its writes can still reach Redis
      * @param stop the frontiers at a clean stop; otherwise only the time at which the predecessor's ids began
-     * @param lostBelowMs Redis may have lost the newest events that were acknowledged before this time, without a trace; 0 if it never did
-     * @param lossMark names the newest such loss; 0 for none
+     * @param lostBelowMs Redis may have lost the newest events that were acknowledged before this time, without a
+     *     trace; 0 if it never did
+     * @param lossMark identifies the newest such loss; 0 for none
      * @param acknowledged the last entries that the predecessor acknowledged
-     * @param alone true if no connection of the predecessor is left from which something could still arrive
+     * @param alone true if the predecessor has no connection left through which a write could still arrive
      */
     public IdReservation(
             Store store,
@@ -96,20 +107,23 @@ public final class IdReservation {
     }
 
     /**
-     * A time that was written to disk, or about the present time if the clock had passed {@link CheckedClock#END_MS} then. Events that were
-     * really stored at such times are found in the streams.
+     * Returns a time from disk if it is plausible, and otherwise about the present time. A time from {@link
+     * CheckedClock#END_MS} on isn't plausible. Events that really have such times are found in their streams.
      */
     public static long believable(long writtenMs, long nowMs) {
         return writtenMs < CheckedClock.END_MS ? writtenMs : nowMs + AHEAD_MS;
     }
 
-    /** A time above all ids that may have been given out until now, if {@code writtenMs} is known but may be too low. */
+    /** A time above all ids that may have been assigned until now, given a stored limit that may be outdated. */
     public static long above(long writtenMs, long nowMs) {
         long knownMs = believable(writtenMs, nowMs);
         return Math.max(knownMs + stepMs(knownMs, nowMs), nowMs + LEAD_MS_MAX);
     }
 
-    /** The step by which H moves on from a time. Ids that a wrong clock has put far ahead have no bound to keep. */
+    /**
+     * The step by which the limit is raised from {@code fromMs}. Steps shrink as ids near {@link #LEAD_MS_MAX}. If a
+     * wrong clock has put ids far beyond that bound, they get full steps.
+     */
     private static long stepMs(long fromMs, long nowMs) {
         long leadMs = fromMs - nowMs;
         return leadMs > LEAD_MS_MAX + LOW_MS
@@ -117,20 +131,22 @@ public final class IdReservation {
                 : Math.max(STEP_MS, Math.min(AHEAD_MS, AHEAD_MS + LOW_MS - leadMs));
     }
 
-    /** The predecessor's H, or about the present time if that H was far ahead and isn't needed. */
+    /** The predecessor's limit, or about the present time if that limit was far ahead and is ignored. */
     public long startMs() {
         return startMs;
     }
 
     /**
-     * The first millisecond in which this process may mint, whatever a stream holds. After a clean stop this is 0: each stream knows where
-     * its own ids go on, and others that are ahead of the clock don't matter.
+     * The first millisecond that new ids of any stream may have. It is 0 after a clean stop: each stream then continues
+     * after its own ids, even if other streams are ahead of the clock.
      */
     public long mintFromMs() {
         return cleanStart ? 0 : startMs;
     }
 
-    /** The latest time that an id of ours can have, as far as is known. Much later ids come from others. */
+    /**
+     * The latest time that an id from Tidemark can have, as far as is known. Much later ids come from other programs.
+     */
     public long furthestMs() {
         return clock.trouble().isEmpty() ? Math.max(clock.latestMs(), Math.max(furthestMs, highMs)) : EventId.LAST_MS;
     }
@@ -149,18 +165,21 @@ public final class IdReservation {
         return frontier;
     }
 
-    /** The frontiers of this process's streams, for a clean stop, once all appends are answered. */
+    /** The streams' frontiers, to be stored at a clean stop. Call it when all appends have their responses. */
     public Stop stop(Collection<? extends LiveStream> streams) {
         long stoppedMs = clock.wallMs();
         return new Stop(stoppedMs, frontiersAfter(stoppedMs, streams), true);
     }
 
-    /** The same for a successor on another machine. All frontiers are named, because the clock there may be behind. */
+    /**
+     * The streams' frontiers for a successor on another machine. Unlike {@link #stop}, this lists all frontiers,
+     * because that machine's clock may be behind.
+     */
     public Stop handOver(Collection<? extends LiveStream> streams) {
         return new Stop(clock.wallMs(), frontiersAfter(0, streams), false);
     }
 
-    /** The frontiers that are further than a stop at {@code stoppedMs} would tell. */
+    /** The frontiers that lie beyond their default: {@code stoppedMs} minus the stream's acceptance window. */
     private Map<StreamId, Position> frontiersAfter(long stoppedMs, Collection<? extends LiveStream> streams) {
         Stop plain = new Stop(stoppedMs, Map.of(), true);
         Map<StreamId, Position> frontiers = new HashMap<>();
@@ -183,7 +202,7 @@ public final class IdReservation {
      * The frontiers of streams at a clean stop.
      *
      * @param ms time of the stop
-     * @param frontiers frontiers that were further than {@code ms} and the stream's window tell
+     * @param frontiers the frontiers that lay beyond their default: {@code ms} minus the stream's acceptance window
      * @param folded false if a shard was handed over: its newest events are only in Redis
      */
     public record Stop(long ms, Map<StreamId, Position> frontiers, boolean folded) {
@@ -198,7 +217,11 @@ public final class IdReservation {
             return frontiers.values().stream().mapToLong(Position::ms).reduce(Math.min(ms, nowMs), Math::max);
         }
 
-        /** @param nowMs present time; if that is earlier than the stop, the clock was ahead then or is behind now */
+        /**
+         * A stream's frontier at the stop.
+         *
+         * @param nowMs present time; if that is earlier than the stop, the clock was ahead then or is behind now
+         */
         Position frontier(StreamId stream, long windowMs, long nowMs) {
             return frontiers.getOrDefault(stream, EventId.lastBefore(Math.min(ms, nowMs) - windowMs));
         }
@@ -209,17 +232,20 @@ public final class IdReservation {
         return first || stream.createdMs() < lostBelowMs(stream);
     }
 
-    /** True if the predecessor stopped in order. */
+    /** True if the predecessor stopped cleanly. */
     public boolean isCleanStart() {
         return cleanStart;
     }
 
-    /** True if the predecessor stopped with everything folded and nothing on its way. */
+    /** True if the predecessor stopped cleanly, and had folded all events. */
     public boolean isAllFolded() {
         return cleanStart && stop.folded();
     }
 
-    /** A time: if the stream's last known event is older, later ones may be lost. 0 if the stream was created after the last loss. */
+    /**
+     * The time up to which the stream may have lost events after its last known one. 0 if the stream was created after
+     * the last loss.
+     */
     public long lostBelowMs(StreamRecord stream) {
         return lossMark != 0 && stream.afterLoss() == lossMark ? 0 : lostBelowMs;
     }
@@ -229,7 +255,7 @@ public final class IdReservation {
         return lossMark;
     }
 
-    /** The last acknowledged entry of each stripe, by the predecessor and since. */
+    /** The last acknowledged entry of each stripe, whether the predecessor or this process acknowledged it. */
     public LastAcknowledged acknowledged() {
         return acknowledged;
     }
@@ -239,27 +265,30 @@ public final class IdReservation {
         return !cleanStart && !streamIsNew;
     }
 
-    /** H: ids must have a time below it. 0 before H was written for the first time. */
+    /** The limit: ids must have a time below it. 0 until the limit is first written. */
     public long highMs() {
         return highMs;
     }
 
-    /** The latest millisecond in which ids were handed out, for a clean stop; 0 if there were none. */
+    /** The latest millisecond of an assigned id, which a clean stop stores; 0 if no id was assigned. */
     public long usedMs() {
         return usedMs.get();
     }
 
-    /** Notes on disk that a process runs. Reserves nothing at the present time, because the clock may not be right yet. */
+    /**
+     * Writes the first reservation, which shows that a process is running. It doesn't reach up to the present time,
+     * because the clock may not be set yet.
+     */
     public void begin() {
         ensure(0);
     }
 
-    /** Completes when the first attempt to write H has ended, on any thread. */
+    /** Completes when the first attempt to write the limit has ended, on any thread. */
     public Future<Void> tried() {
         return tried.future();
     }
 
-    /** Moves H above {@code ms} early enough, so that appends needn't wait. */
+    /** Raises the limit if {@code ms} is close to it, so that appends needn't wait for the write. */
     public void ensure(long ms) {
         if (highMs - ms < LOW_MS && highMs - ms < stepMs(highMs, stepsFromMs()) / 2) {
             raise(ms);
@@ -270,12 +299,12 @@ public final class IdReservation {
         return clock.wallMs() - store.clockLeadMs();
     }
 
-    /** The failure of the last attempt to move H, for people; empty if that succeeded. */
+    /** The error message of the last attempt to write the limit; empty if that attempt succeeded. */
     public String trouble() {
         return trouble;
     }
 
-    /** Notes that ids up to {@code ms} were handed out. */
+    /** Records that ids up to {@code ms} were assigned. */
     public void used(long ms) {
         if (ms > usedMs.get()) {
             usedMs.accumulateAndGet(ms, Math::max);
@@ -283,7 +312,10 @@ public final class IdReservation {
         ensure(ms);
     }
 
-    /** True if ids below that time are reserved, or if none are left; otherwise H is being raised. */
+    /**
+     * True if all ids below {@code endMs} are reserved, or if no ids are left to reserve. Otherwise begins to raise the
+     * limit.
+     */
     public boolean covers(long endMs) {
         if (endMs > highMs && endMs <= EventId.LAST_MS) {
             raise(endMs);
@@ -291,12 +323,12 @@ public final class IdReservation {
         return endMs <= highMs || endMs > EventId.LAST_MS;
     }
 
-    /** Starts to move H above {@code ms}, unless H is being moved already. */
+    /** Begins to raise the limit above {@code ms}, unless a write is in progress. */
     public void raise(long ms) {
         write(ms, true);
     }
 
-    /** Starts to write the same H again, unless H is being moved. */
+    /** Begins to write the current limit again, unless a write is in progress. */
     public void rewrite() {
         write(0, highMs == 0);
     }
@@ -305,7 +337,7 @@ public final class IdReservation {
         if (!raising.compareAndSet(false, true)) {
             return;
         }
-        // H also lies above earlier frontiers: after a kill, frontiers begin at H.
+        // The limit must also lie above earlier frontiers, because after a kill, frontiers begin at the limit.
         frontiersMs = Math.max(frontiersMs, Math.max(startMs, stop.highestMs(clock.wallMs())));
         long fromMs = Math.max(Math.max(ms, highMs), frontiersMs);
         long target = moves ? fromMs + stepMs(fromMs, stepsFromMs()) : fromMs;
@@ -322,17 +354,20 @@ public final class IdReservation {
         });
     }
 
-    /** Keeps H on disk. */
+    /** Stores the limit durably. */
     @FunctionalInterface
     public interface Store {
         /**
-         * Writes and forces H; completes when it is on disk. Any thread; never blocks the caller.
+         * Writes the limit, and completes after the fsync. Any thread; never blocks the caller.
          *
          * @param startMs latest time at which ids and frontiers of this process begin
          */
         Future<Void> store(long highMs, long startMs);
 
-        /** Time by which our clock is ahead of the one that bounds a loss. H moves in smaller steps then. */
+        /**
+         * Time by which this machine's clock is ahead of the clock that would bound a loss. The limit then moves in
+         * smaller steps.
+         */
         default long clockLeadMs() {
             return 0;
         }

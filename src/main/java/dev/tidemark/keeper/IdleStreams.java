@@ -33,22 +33,26 @@ import java.util.stream.StreamSupport;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Lets young streams become idle, and wakes them. The {@link StreamDirectory} holds only streams that are awake. For another one, a look-up
- * makes a {@link KeeperStream} that is closed, and its first opening wakes it. There is never more than one such object for a stream.
+ * Lets young streams become idle, and wakes them. The {@link StreamDirectory} holds only streams that are awake. The
+ * look-up of an idle stream creates a closed {@link KeeperStream}, which wakes when it is first opened. A stream never
+ * has two such objects, so readers, followers and writers needn't handle the change.
  *
- * <p>A stream loses its keys in Redis only when the archive has all its events, and gets them back before it opens. So missing keys mean a
- * loss only for a stream that the registry in Redis still names. Any thread.
+ * <p>A stream's keys are removed from Redis only when the archive has all its events, and are restored before it opens.
+ * So missing keys mean a loss only for a stream that the registry in Redis still lists. Any thread.
  */
 public final class IdleStreams {
     /** The keys of streams in Redis. */
     public interface Keys {
-        /** Makes the keys unless they are there, as if all events up to the watermark had been trimmed. */
+        /** Creates the keys if they are missing, as if all events up to the watermark had been trimmed. */
         Future<Void> wake(StreamRecord stream, Position watermark);
 
-        /** Names a stream in the registry, and leaves its keys alone. */
+        /** Adds a stream to the registry, and doesn't change its keys. */
         Future<Void> register(StreamRecord stream);
 
-        /** Takes a stream out of the registry. Its keys may go too, unless they have an entry above the watermark. */
+        /**
+         * Removes a stream from the registry. Its keys may be removed too, unless they have an entry above the
+         * watermark.
+         */
         Future<Void> rest(KeeperStream stream, Position watermark);
     }
 
@@ -61,7 +65,7 @@ public final class IdleStreams {
         }
     }
 
-    /** Time after which a stream that rests with too many bytes is looked at again. */
+    /** Time after which an idle stream is checked again if its archive still exceeds the size limit. */
     private static final long TOO_LARGE_AGAIN_MS = 6 * 3_600_000;
 
     private final StreamDirectory directory;
@@ -74,7 +78,7 @@ public final class IdleStreams {
     private volatile long onDiskMsMax = Units.NONE;
     private volatile long fileBytes;
 
-    /** Gives a directory its idle streams. At first these are all young ones. */
+    /** Creates the idle streams of a directory, and attaches them to it. At first, all young streams are idle. */
     public static IdleStreams of(StreamDirectory directory, YoungStreams young, Keys keys, IdReservation ids) {
         IdleStreams idle = new IdleStreams(directory, young, keys, ids);
         int journals = (int) idle.journalsFrom(StreamName.journalPrefix("")).count();
@@ -94,7 +98,7 @@ public final class IdleStreams {
         this.ids = ids;
     }
 
-    /** Follows the storing of a stream's record. */
+    /** Sets a stream's first state, once its record is stored: awake, or pinned if it can never become idle. */
     private static void begin(KeeperStream stream) {
         boolean mayHaveRow = !stream.isMerged()
                 && !stream.record().staysDirect()
@@ -103,17 +107,17 @@ public final class IdleStreams {
         stream.idling().change(now -> now == State.CREATING ? first : now);
     }
 
-    /** Sets the age at which files leave the disk, and stay in the tier. */
+    /** Sets the age at which archive files are removed from the disk, and remain only in the tier. */
     public void leaveDiskAfter(long ageMs) {
         onDiskMsMax = ageMs;
     }
 
-    /** Sets {@code archive.file_bytes}, by which the files of streams end. */
+    /** Sets {@code archive.file_bytes}, which determines where long files end. */
     public void haveLongFiles(long bytes) {
         fileBytes = bytes;
     }
 
-    /** Tells of each young stream that is created, wakes or becomes idle from now on. The calls come on any thread. */
+    /** From now on, reports each young stream that is created, wakes or becomes idle. The calls come on any thread. */
     public void watch(Consumer<KeeperStream> watcher) {
         watchers.add(watcher);
     }
@@ -158,7 +162,7 @@ public final class IdleStreams {
     private void becomeIdle(KeeperStream stream, YoungStreams.Young stored) {
         Idling idling = stream.idling();
         Finish finish = stored.finish();
-        // Damage may have taken a finish, and then the stream is open again, as after a start.
+        // Null if damage has destroyed the finish. The stream then accepts appends again, as it would after a start.
         stream.life.finished(finish);
         idling.last = stored.last();
         boolean isWhole =
@@ -188,7 +192,7 @@ public final class IdleStreams {
         return young.namesFrom(first);
     }
 
-    /** The names of the young journals from one on, in their order. */
+    /** The names of the young journals from {@code first} on, in sorted order. */
     Stream<String> journalsFrom(String first) {
         return StreamSupport.stream(Spliterators.spliteratorUnknownSize(young.namesFrom(first), 0), false)
                 .takeWhile(name -> name.startsWith(StreamName.journalPrefix("")));
@@ -196,7 +200,10 @@ public final class IdleStreams {
 
     // ---- creation, deletion, moves
 
-    /** Comes before a stream's record is stored. Otherwise a look-up could make a second object from that record. */
+    /**
+     * Registers a new stream's object. Call it before the record is stored, or a look-up could create a second object
+     * from that record.
+     */
     void creating(KeeperStream stream) {
         stream.idling = new Idling(this);
         forgetCleared();
@@ -208,7 +215,10 @@ public final class IdleStreams {
         tell(stream);
     }
 
-    /** Keeps a stream awake during a change, and until the next look at it. Opens it first if it is young. */
+    /**
+     * Runs a change of a stream's record, and keeps the stream awake until the next check of its use after that. Opens
+     * a young stream first.
+     */
     public Future<Void> whileOpen(StreamId id, Supplier<Future<Void>> change) {
         KeeperStream stream = directory.find(id.name());
         Idling idling = stream == null ? Idling.NEVER : stream.idling;
@@ -218,8 +228,8 @@ public final class IdleStreams {
         synchronized (this) {
             idling.changes++;
         }
-        // A keeper that has just let the stream rest closes it before it looks at this opening.
-        // A stream that is storing its loss has its keys and can't rest, and its opening waits for the change.
+        // If a keeper has just made the stream idle, it closes the stream before it handles this opening. A stream that
+        // is storing a loss isn't opened: its opening waits for this change, and it has its keys and can't become idle.
         Future<Void> open = young.has(id) && !stream.published(0).isStoringLoss
                 ? directory.keepers.open(stream)
                 : Future.succeededFuture();
@@ -232,16 +242,18 @@ public final class IdleStreams {
         });
     }
 
-    /** Lets a stream be awake for good. */
+    /** Wakes a stream, and never lets it become idle again. */
     synchronized void keepAwake(KeeperStream stream) {
         wake(stream);
         stream.idling().change(State::pinned);
     }
 
     /**
-     * Comes before events go to a folder, and keeps the stream awake until the next look at it.
+     * Prepares a move of events from the shared queue to the stream's folder. Keeps the stream awake until the next
+     * check of its use.
      *
-     * @throws Problem if the stream is gone, or isn't open: a start would take missing keys of a direct stream for a loss
+     * @throws Problem if the stream is gone, or isn't open: a start would take missing keys of a direct stream for a
+     *     loss
      */
     public synchronized KeeperStream beginMove(StreamId id) {
         KeeperStream stream = directory.find(id.name());
@@ -256,8 +268,9 @@ public final class IdleStreams {
     }
 
     /**
-     * True if the registry names a direct stream; else has it named. A start takes a young stream that the registry lacks for an idle one, and
-     * Redis may have lost the entry while the stream didn't need it.
+     * True if the registry is known to list a direct stream; otherwise begins to register it. This must precede the
+     * stream's becoming young, because a start treats an unlisted young stream as idle. Redis may have lost the entry
+     * unnoticed, since a direct stream doesn't need it.
      */
     public boolean isRegistered(KeeperStream stream) {
         Future<?> asked = stream.idling().registration;
@@ -270,16 +283,16 @@ public final class IdleStreams {
     // ---- waking
 
     /**
-     * Wakes a stream that the previous process may have had open. Comes before anybody uses the streams.
+     * Wakes a stream that the previous process may have had open. Called during the start, before any stream is used.
      *
-     * @param isRegistered true if Redis names it
+     * @param isRegistered true if the registry in Redis lists the stream
      */
     public void foundAwake(StreamName name, boolean isRegistered) {
         KeeperStream stream = Objects.requireNonNull(find(name));
         State found = State.AWAKE;
         if (stream.idling().state().lacksKeys()) {
-            // The registry may be lost later. So a stream whose last acknowledgement isn't known takes its entry there
-            // along.
+            // The registry may be lost later. So if the last acknowledgement isn't known exactly, the stripe itself
+            // remembers whether the registry has listed it.
             LastAcknowledged.Stripe last = ids.acknowledged().of(stream.stripe(0));
             if (!ids.acknowledged().isExact()) {
                 last.certain(!isRegistered || ids.isCleanStart());
@@ -291,14 +304,17 @@ public final class IdleStreams {
         wake(stream, found);
     }
 
-    /** Gives an idle stream its place in the rounds without opening it, because its folder must be copied. Null if it is gone. */
+    /**
+     * Wakes an idle stream without opening it, because its folder must be copied. Returns null if the stream is
+     * deleted.
+     */
     public @Nullable KeeperStream wake(StreamId id) {
         KeeperStream stream = directory.find(id);
         Optional.ofNullable(stream).ifPresent(found -> found.idling().wake(found));
         return stream;
     }
 
-    /** Gives a stream its place in the rounds. */
+    /** Makes an idle stream awake, so that periodic jobs visit it again. Doesn't open it. */
     void wake(KeeperStream stream) {
         wake(stream, State.UNOPENED);
     }
@@ -316,12 +332,12 @@ public final class IdleStreams {
         directory.stored(stream);
     }
 
-    /** See {@link KeeperStream#restoreKeys}. */
+    /** See {@link Idling#restoreKeys}. */
     Future<Void> restoreKeys(KeeperStream stream, Position watermark) {
         Idling idling = stream.idling();
         State state = idling.state();
         if (state == State.FOUND_UNREGISTERED) {
-            // Otherwise the start after the next stop of the machine would take the stream for an idle one.
+            // Without an entry in the registry, a start after a crash of the machine would treat the stream as idle.
             return keys.register(stream.record()).onSuccess(there -> idling.change(State::withKeys));
         }
         if (!state.lacksKeys()) {
@@ -340,7 +356,9 @@ public final class IdleStreams {
                 .onSuccess(there -> idling.change(State::withKeys));
     }
 
-    /** Notes when the time of each stream comes: for a lifetime, or for retention. Takes a walk over all young streams. */
+    /**
+     * Schedules the next wake-up of each young stream, for its lifetime or for retention. Walks over all young streams.
+     */
     public void planAll() {
         Consumer<StreamRecord> each = directory.onPlanned;
         young.namesFrom("").forEachRemaining(name -> {
@@ -353,8 +371,11 @@ public final class IdleStreams {
     }
 
     /**
-     * @param newest the end of the stream as its keeper has seen it, which may be that of a loss
-     * @param isPruned true if retention has just applied the limit of size
+     * Schedules an idle stream's next wake-up: the earliest time at which it finishes, expires, or has events to prune
+     * or erase.
+     *
+     * @param newest the end of the stream as its keeper has seen it, which may be the end of a loss
+     * @param isPruned true if retention has just applied the size limit
      */
     private void plan(YoungStreams.Young stored, StreamSettings settings, Position newest, boolean isPruned) {
         long idleMs = stored.finish() == null ? settings.finishAfterIdleMs() : Units.NONE;
@@ -374,7 +395,7 @@ public final class IdleStreams {
         dueMs = Math.min(dueMs, agesAtMs(stored, settings));
         boolean isTooLarge = stored.oldestEndsMs() != Long.MAX_VALUE && stored.bytes() > settings.ownArchiveMaxBytes();
         if (isTooLarge) {
-            // A long file may have to stay in spite of the limit.
+            // Retention may have had to keep a long file in spite of the size limit. Waking at once wouldn't help then.
             boolean mayWait = bounds.allowsLongFiles() && isPruned;
             dueMs = Math.min(dueMs, mayWait ? directory.clock.wallMs() + TOO_LARGE_AGAIN_MS : 0);
         }
@@ -383,7 +404,10 @@ public final class IdleStreams {
         }
     }
 
-    /** The end of the oldest span with events that aren't erased; {@link Long#MAX_VALUE} if that is the newest span, which stays. */
+    /**
+     * The end of the oldest file period that has unerased events; {@link Long#MAX_VALUE} if that is the newest period,
+     * which is never pruned.
+     */
     private static long oldestEndsMs(YoungStreams.Young stored, StreamSettings settings, FileBounds bounds) {
         Position next = stored.record().erasure().horizon().next();
         if (stored.oldestEndsMs() == Long.MAX_VALUE || settings.roll() == StreamSettings.Roll.HOURLY) {
@@ -401,7 +425,10 @@ public final class IdleStreams {
         return isEmpty ? Long.MAX_VALUE : settings.agesAtMs(oldest.ms());
     }
 
-    /** Takes a stream whose time has come; null if there is none, or no room. The rounds deal with it once it is open. */
+    /**
+     * Takes the next stream whose wake-up is due; null if there is none, or if the heap has no room for it. Periodic
+     * jobs handle the stream once it is open.
+     */
     public @Nullable KeeperStream takeDue(long nowMs) {
         forgetCleared();
         while (!directory.count.isFull()) {
@@ -416,7 +443,7 @@ public final class IdleStreams {
 
     // ---- becoming idle
 
-    /** True if streams should become idle sooner than usual. */
+    /** True if streams take so much heap that they should become idle sooner than usual. */
     public boolean isCrowded() {
         return directory.count.isCrowded();
     }
@@ -427,7 +454,8 @@ public final class IdleStreams {
     }
 
     /**
-     * Takes a stream out of all rounds, and begins to remove its keys. On the loop of its keeper, which has nothing to do and is closed next.
+     * Makes a stream idle: periodic jobs stop visiting it, and the removal of its keys begins. Runs on the event loop
+     * of the stream's keeper, which has no work left and closes the stripe next.
      *
      * @return false if the stream stays awake
      */

@@ -9,11 +9,12 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * The tails that readers have found in the archives of idle streams. So a repeated tail comes from memory, and its stream stays idle. They
- * count for {@code memory.max}, and leave first. On the event loop of the streams' keeper.
+ * Caches the tails that readers have read from the archives of idle streams. So a repeated tail comes from memory, and
+ * its stream stays idle. The cache counts towards {@code memory.max}, and is freed first. Runs on the event loop of the
+ * streams' keeper.
  */
 final class IdleTails {
-    /** The objects of a stream that its tail keeps alive. */
+    /** Heap bytes of the stream's objects, which a cached tail keeps alive. */
     private static final int STREAM_BYTES = 2 << 10;
 
     private record Kept(long bytes, long sinceNs) {}
@@ -21,7 +22,7 @@ final class IdleTails {
     private final MemoryRelief memory;
     private final Clock clock;
 
-    /** The oldest first. */
+    /** The cached tails, oldest first. */
     private final Map<KeeperStream, Kept> kept = new LinkedHashMap<>();
 
     IdleTails(MemoryRelief memory, Clock clock) {
@@ -29,7 +30,7 @@ final class IdleTails {
         this.clock = clock;
     }
 
-    /** Keeps events if they are the stream's newest, and more than are here. */
+    /** Caches events if they end with the stream's newest one, outnumber the cached ones, and fit into spare memory. */
     void keep(KeeperStream stream, List<Slice> newest) {
         if (!stream.isIdleAndWhole()
                 || !newest.get(newest.size() - 1).last().equals(stream.idling().last)
@@ -45,7 +46,7 @@ final class IdleTails {
         }
     }
 
-    /** Gives the bytes that are free now. */
+    /** Drops a stream's tail, and returns the freed bytes. */
     @CanIgnoreReturnValue
     long drop(KeeperStream stream) {
         Kept gone = kept.remove(stream);
@@ -57,7 +58,7 @@ final class IdleTails {
         return gone.bytes;
     }
 
-    /** Drops the oldest tails, and gives their bytes. */
+    /** Drops the oldest tails until {@code wanted} bytes are freed or none is left. Returns the freed bytes. */
     long free(long wanted) {
         long freed = 0;
         while (freed < wanted && !kept.isEmpty()) {
@@ -66,7 +67,7 @@ final class IdleTails {
         return freed;
     }
 
-    /** Drops the tails that nobody has read for one to two times so long. */
+    /** Drops the tails that nobody has read for between one and two times {@code idleMs}. */
     void expire(long idleMs) {
         long nowNs = clock.monotonicNs();
         while (!kept.isEmpty()) {

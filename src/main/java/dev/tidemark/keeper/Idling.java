@@ -10,8 +10,9 @@ import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The part of a stream that outlasts its time without use. An idle stream has no keeper, no keys in Redis, and no place in any round. Its
- * {@link KeeperStream} lives only as long as somebody holds it, and wakes as the same object. Any thread; {@link IdleStreams} writes.
+ * One stream's state between idle and awake. An idle stream has no keeper and no keys in Redis, and periodic jobs don't
+ * visit it. Its {@link KeeperStream} lives only as long as something refers to it, and wakes as the same object. Any
+ * thread; {@link IdleStreams} writes.
  */
 public final class Idling {
     /**
@@ -26,21 +27,24 @@ public final class Idling {
     enum State {
         /** The record isn't stored yet. */
         CREATING,
-        /** In the rounds, with its keys in Redis. */
+        /** Periodic jobs visit the stream, and Redis has its keys. */
         AWAKE,
-        /** In no round, and without keys. Only an opening tells whether events are lost. */
+        /** Idle, without keys in Redis. Only an opening can show whether events are lost. */
         IDLE,
         /** See {@link LiveStream#isIdleAndWhole}. */
         IDLE_WHOLE,
         /** An adopted stream, until the start wakes it. */
         IDLE_ADOPTED,
-        /** In the rounds again, and still without keys. */
+        /** Awake again, but still without keys in Redis. */
         UNOPENED,
-        /** The previous process may have removed the keys, or left events there. Only an opening tells. */
+        /**
+         * Found at the start. The previous process may have removed the keys, or left events in them; only an opening
+         * shows which.
+         */
         FOUND_UNCHECKED,
-        /** The registry in Redis may lack the stream, although its keys must stay as they are. */
+        /** Found at the start, and perhaps missing from the registry in Redis. Its keys must not be changed. */
         FOUND_UNREGISTERED,
-        /** Awake for good: a stream with several stripes or members, an adopted one, or one that is gone. */
+        /** Never becomes idle: a stream with several stripes or members, an adopted one, or a deleted one. */
         PINNED,
         /** Deleted while it had no keys. */
         PINNED_UNOPENED;
@@ -71,7 +75,7 @@ public final class Idling {
             return lacksKeys() ? PINNED_UNOPENED : PINNED;
         }
 
-        /** The state once Redis has the keys, and names the stream. */
+        /** The state after Redis has got the stream's keys, and its entry in the registry. */
         State withKeys() {
             return switch (this) {
                 case UNOPENED, FOUND_UNCHECKED, FOUND_UNREGISTERED -> AWAKE;
@@ -81,21 +85,24 @@ public final class Idling {
         }
     }
 
-    /** For all streams of a shard without young streams. */
+    /** The state that all streams share if their shard has no young streams. */
     static final Idling NEVER = new Idling(null);
 
     private final @Nullable IdleStreams owner;
     private volatile State state;
 
-    /** The entry in the registry with which a direct stream may become young, maybe still under way; null if it wasn't asked for. */
+    /**
+     * The write to the registry that must precede a direct stream's becoming young. It may be in progress; null if it
+     * wasn't begun.
+     */
     volatile @Nullable Future<?> registration;
 
-    // Activity, which any state may have.
-    /** True if the stream was read or written since the last look. */
+    // These fields track activity, in any state.
+    /** True if the stream was read or written since the last {@link #takeUse}. */
     volatile boolean isUsed;
-    /** Number of changes of the record that are under way. Guarded by the owner. */
+    /** Number of changes of the record that are in progress. Guarded by {@link #owner}. */
     int changes;
-    /** True if one has ended since the last look. */
+    /** True if a change of the record has ended, or a move has begun, since the last {@link #takeUse}. */
     volatile boolean wasChanged;
 
     /** The newest event when the stream became idle. */
@@ -104,7 +111,7 @@ public final class Idling {
     /** See {@link LiveStream#idleTail}. {@link IdleTails} writes. */
     volatile List<Slice> tail = List.of();
 
-    /** The last removal of the keys, maybe still under way. */
+    /** The last removal of the stream's keys, which may be in progress. */
     volatile Future<?> removal = Future.succeededFuture();
 
     Idling(@Nullable IdleStreams owner) {
@@ -138,7 +145,7 @@ public final class Idling {
         return state.isUnopened();
     }
 
-    /** Notes a read or a write. */
+    /** Records a read or a write. */
     void touch() {
         if (!isUsed) {
             isUsed = true;
@@ -153,14 +160,14 @@ public final class Idling {
         return was;
     }
 
-    /** Ends the time without use, if there is one. */
+    /** Wakes the stream if it is idle. */
     void wake(KeeperStream stream) {
         if (state.isIdle()) {
             owner().wake(stream);
         }
     }
 
-    /** Gives a stream that was idle its keys in Redis back. Comes before each opening. */
+    /** Restores the keys in Redis of a stream that was idle. Called before each opening. */
     public Future<Void> restoreKeys(KeeperStream stream, Position watermark) {
         return owner == null ? Future.succeededFuture() : owner.restoreKeys(stream, watermark);
     }

@@ -16,7 +16,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The journals of a shard: hidden streams, each of which holds the state of one stream's groups. Any thread; futures complete on the caller's
+ * Finds, creates and deletes the journals of a shard. A journal is a hidden stream that holds the state of one stream's
+ * groups. A collection's checkpoints lie in a second kind of journal. Any thread; futures complete on the caller's
  * context.
  */
 public record JournalDirectory(StreamDirectory streams) {
@@ -31,7 +32,7 @@ public record JournalDirectory(StreamDirectory streams) {
         return owners(List.of(""), "", Integer.MAX_VALUE);
     }
 
-    /** The first of those names above {@code after} that have one of the prefixes. */
+    /** The first {@code limit} names after {@code after} of streams that have a journal, and one of the prefixes. */
     public List<StreamName> owners(List<String> prefixes, String after, int limit) {
         List<StreamName> found = new ArrayList<>();
         for (String prefix : StreamList.widest(prefixes)) {
@@ -40,7 +41,8 @@ public record JournalDirectory(StreamDirectory streams) {
             Predicate<@Nullable String> isWanted = name -> name != null && name.startsWith(wanted);
             Predicate<String> isNew = name -> !name.equals(StreamName.journalPrefix(after));
             IdleStreams idle = streams.idle;
-            // A journal that moves meanwhile is awake before it leaves the young ones, so those are asked first.
+            // Read the young journals first: a journal that becomes direct meanwhile is awake before it stops being
+            // young.
             Set<String> names = new TreeSet<>();
             if (idle != null) {
                 idle.journalsFrom(from)
@@ -58,12 +60,15 @@ public record JournalDirectory(StreamDirectory streams) {
         return found;
     }
 
-    /** The journal of a stream. A new one is made in the turn of the stream's name, so that a deletion of the stream finds it. */
+    /**
+     * Returns the journal of a stream's groups, and creates it if necessary. A creation holds the lock of the stream's
+     * name, so that a deletion of the stream finds the journal.
+     */
     public Future<KeeperStream> open(StreamId stream) {
         return open(stream, stream.name().journal());
     }
 
-    /** The same for either journal of the stream. */
+    /** Returns the stream's journal of that name, for groups or for checkpoints, and creates it if necessary. */
     public Future<KeeperStream> open(StreamId stream, StreamName journal) {
         KeeperStream known = streams.find(journal);
         if (known != null) {
@@ -78,7 +83,7 @@ public record JournalDirectory(StreamDirectory streams) {
         });
     }
 
-    /** Notes in the record of a journal that its events may have a format from now on. */
+    /** Writes to a journal's record that its events may use a stored format from now on. */
     public Future<Void> mark(KeeperStream journal, int format) {
         return journal.entry.record().storedFormat() >= format
                 ? Future.succeededFuture()
@@ -94,7 +99,7 @@ public record JournalDirectory(StreamDirectory streams) {
         });
     }
 
-    /** Deletes the journal of a name that no stream has, in the turn of that name. */
+    /** Deletes the journals of a name that no stream has. The caller holds the lock of that name. */
     Future<Void> deleteOf(StreamName stream) {
         KeeperStream journal = stream.isJournal() ? null : find(stream);
         return (journal == null ? Future.<Void>succeededFuture() : delete(journal))
@@ -109,9 +114,11 @@ public record JournalDirectory(StreamDirectory streams) {
     }
 
     /**
-     * Deletes the journals that a kill or a failure has left without their streams. Costs nothing once that has succeeded.
+     * Deletes the journals that a kill or a failure has left without their streams. Costs nothing after its first
+     * success.
      *
-     * @param mayReturn true for a stream whose record can't be read. Its groups wait for a repair
+     * @param mayReturn true for a stream whose record can't be read. Its journal stays, because the record may be
+     *     repaired
      */
     public Future<?> deleteStrays(Predicate<StreamName> mayReturn) {
         if (!streams.mayHaveStrayJournals.getAndSet(false)) {

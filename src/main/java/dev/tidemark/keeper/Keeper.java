@@ -22,30 +22,36 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Owns the stripes that were placed on one event loop, and the {@link KeeperLoop} that they share. Everything here runs on that loop.
- * The {@link KeeperGroup} drives it; a test does so by hand.
+ * Holds the owners of all stripes on one event loop, and the {@link KeeperLoop} that they share. Calls their timers in
+ * <i>ticks</i>. Everything here runs on that loop. The {@link KeeperGroup} drives it; a test does so by hand.
  */
 public final class Keeper {
     private static final Logger LOG = LoggerFactory.getLogger(Keeper.class);
-    /** Shortest pause between two ticks, for what clients wait for. */
+    /** Shortest pause between two ticks, used while clients wait. */
     public static final long TICK_MS = 20;
-    /** The pause while nobody waits, but a chunk must be sealed in time. */
+    /** Pause between two ticks while no client waits, but a chunk must be sealed in time. */
     public static final long TICK_MS_SEALING = 100;
-    /** Longest pause: nothing waits for time to pass. */
+    /** Longest pause between two ticks, used while no stripe has a deadline. */
     public static final long TICK_MS_MAX = 250;
-    /** Number of looks for unused stripes within the time after which such a stripe retires. */
+    /** Number of checks for unused stripes within the time after which such a stripe releases its memory. */
     private static final int RETIRE_LOOKS = 6;
 
     public final KeeperLoop loop;
     private final ForeignEntryCheck.Rounds<StripeOwner> rounds;
-    /** Pause between two looks for unused stripes, for each stripe. So very many of them take only a small part of the loop's time. */
+    /**
+     * Least pause between two checks for unused stripes, per stripe. So the checks take a small part of the loop's
+     * time, even with very many stripes.
+     */
     private static final long RETIRE_LOOK_NS = 100_000;
 
     private final Map<StripeId, StripeOwner> stripes = new HashMap<>();
-    /** Stripes that wait for time to pass, and so need ticks. */
+    /** Stripes that have a deadline, and so need ticks. */
     private final Set<StripeOwner> ticking = new LinkedHashSet<>();
 
-    /** Stripes that need no tick before a time. An entry counts only if its stripe still has that time. */
+    /**
+     * Stripes that need no tick before a given time. An entry is outdated if its stripe has another {@code
+     * sleepsUntilNs} by now.
+     */
     private final PriorityQueue<Sleep> sleeping =
             new PriorityQueue<>((one, other) -> Long.signum(one.untilNs - other.untilNs));
 
@@ -73,7 +79,7 @@ public final class Keeper {
 
     // ---- connection ----
 
-    /** Tries once to connect, and completes with the outcome. After a failure the keeper goes on trying. */
+    /** Tries once to connect to Redis, and completes with the outcome. After a failure, later ticks retry. */
     Future<Void> connect() {
         return loop.connect(this::disconnected)
                 .onSuccess(connected -> List.copyOf(stripes.values()).forEach(StripeOwner::tryResume));
@@ -89,7 +95,7 @@ public final class Keeper {
 
     // ---- stripes ----
 
-    /** The owner of a stripe; made now if there is none. */
+    /** Returns the owner of a stripe, and creates it if there is none. That wakes an idle stream. */
     StripeOwner stripe(KeeperStream stream, int index) {
         StripeOwner there = stripes.get(stream.stripe(index));
         if (there != null) {
@@ -119,7 +125,7 @@ public final class Keeper {
         }
     }
 
-    /** Closes a stripe of a deleted stream. Completes when nothing that is on its way to Redis could create the key again. */
+    /** Closes a stripe of a deleted stream. Completes when no command in flight to Redis could create the key again. */
     Future<Void> close(KeeperStream stream, int index) {
         loop.memory.idleTails.drop(stream);
         StripeOwner stripe = stripes.remove(stream.stripe(index));
@@ -144,7 +150,7 @@ public final class Keeper {
         stopTicking(stripe);
         var unused = stripe.close();
         stream.closed();
-        // After a kill before this, the next start finds the stream awake, and removes its keys.
+        // If the process is killed before this point, the next start treats the stream as awake, and removes its keys.
         stream.idling().removal.onSuccess(removed -> {
             if (!stripes.containsKey(id)) {
                 loop.reservation.acknowledged().of(id).forget();
@@ -153,7 +159,10 @@ public final class Keeper {
         return true;
     }
 
-    /** Reports an unexpected failure of a stripe's keeper. The successor takes over, unless the stripe was closed. */
+    /**
+     * Logs an unexpected failure of a stripe's owner, and replaces that owner with {@code successor}, unless the stripe
+     * was closed.
+     */
     public void brokeDown(Breakdown now, Throwable failure, StripeOwner failed, StripeOwner successor) {
         LOG.error("{}", now.what(), failure);
         breakdown = now;
@@ -163,17 +172,17 @@ public final class Keeper {
         }
     }
 
-    /** The unexpected failure here in the last minutes; empty if there was none. Any thread. */
+    /** Describes this keeper's unexpected failure in the last minutes; empty if there was none. Any thread. */
     public String brokeDownLately() {
         return breakdown.lately(loop.clock.monotonicNs());
     }
 
-    /** True if no append waits for an answer, so that the server can stop in order. */
+    /** True if no append waits for its response, so that the server can stop cleanly. */
     boolean isQuiet() {
         return stripes.values().stream().allMatch(StripeOwner::isQuiet);
     }
 
-    /** Ends the connection if every append is answered, and refuses further ones then. */
+    /** Closes the connection if all appends have their responses, and refuses further appends then. True if it did. */
     boolean stopIfQuiet() {
         boolean quiet = isQuiet();
         if (quiet) {
@@ -184,7 +193,7 @@ public final class Keeper {
 
     // ---- time ----
 
-    /** Ticks the stripe from now on, if something in it waits for time to pass. */
+    /** Ticks the stripe from now on, if the stripe has a deadline. */
     public void watch(StripeOwner stripe) {
         if (stripe.tickMs() < (stripe.sleepsUntilNs == 0 ? TICK_MS_MAX : TICK_MS_SEALING)) {
             tickFor(stripe);
@@ -220,13 +229,13 @@ public final class Keeper {
         sooner = told;
     }
 
-    /** Called at least every {@link #pauseMs}. */
+    /** Reconnects, runs the stripes' timers and frees memory. Called at least every {@link #pauseMs}. */
     void tick() {
         if (loop.isStopped()) {
             return;
         }
         loop.beatsWithin(TICK_MS_MAX);
-        // Reading the clock notices a jump of the wall clock, even if nothing else asks for the time.
+        // Reading the clock detects a jump of the wall clock, even if nothing else reads the time.
         long unused = loop.clock.wallMs();
         if (loop.mustConnect()) {
             connect().onComplete(decided -> {});

@@ -7,7 +7,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.LongAdder;
 import java.util.stream.Collectors;
 
-/** Counts what the keepers have done since the start. Any thread. */
+/** The metrics of a shard's keepers, counted since the start. Any thread. */
 public final class KeeperCounters {
     /** Time for which health reports a refused append. */
     private static final long REFUSING_NS = 10_000_000_000L;
@@ -29,7 +29,7 @@ public final class KeeperCounters {
     public final StuckStripes stuck = new StuckStripes();
     public final LongAdder payloadsMoved = new LongAdder();
     private final Map<RefusedFor, LongAdder> refused = new EnumMap<>(RefusedFor.class);
-    /** The last refusals that an operator should know, by kind. */
+    /** The latest refusal of each kind that health reports. */
     private final Map<String, LastRefusal> lastRefusals = new ConcurrentHashMap<>();
 
     private record LastRefusal(String why, long atNs) {}
@@ -48,7 +48,7 @@ public final class KeeperCounters {
         }
     }
 
-    /** Notes that a stripe found something other than a live log under its key. */
+    /** Records that a stripe found something other than a live log under its key. */
     void wrongKey(String why, long nowNs) {
         lastRefusals.put("wrong_key", new LastRefusal(why, nowNs));
     }
@@ -61,7 +61,7 @@ public final class KeeperCounters {
         return Objects.requireNonNull(refused.get(reason));
     }
 
-    /** The reasons for refusals in the last seconds that an operator should know; empty if there were none. */
+    /** The reasons for the refusals of the last seconds that concern an operator; empty if there were none. */
     String refusing(long nowNs) {
         return lastRefusals.values().stream()
                 .filter(last -> nowNs - last.atNs() < REFUSING_NS)

@@ -37,7 +37,10 @@ import java.util.function.Predicate;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/** The keepers of this process. Places streams on them by hash, and takes calls from any thread to the loop that owns the stripe. */
+/**
+ * The keepers of a shard, each on an event loop. Assigns stripes to them by hash, and passes calls from any thread to
+ * the loop that owns the stripe.
+ */
 public final class KeeperGroup implements Keepers, Appends, SealedChunks, StripeTails {
     private static final long ROOM_LOOK_MS = 200;
 
@@ -155,7 +158,10 @@ public final class KeeperGroup implements Keepers, Appends, SealedChunks, Stripe
                                 stream.isOurs() ? failure : Refusals.ofOusted(failure, request != null)));
     }
 
-    /** Opens an adopted stream, which may be new because its key was written anew, and calls its owner. */
+    /**
+     * Opens an adopted stream, and runs a task on its owner. The stream may not be open yet if it is new, because its
+     * key was recreated.
+     */
     <T> Future<T> onAdopted(LiveStream stream, Function<AdoptedStripe, T> task) {
         return stream.open()
                 .compose(opened ->
@@ -188,7 +194,7 @@ public final class KeeperGroup implements Keepers, Appends, SealedChunks, Stripe
     public Future<Position> seal(LiveStream stream) {
         return stream.open()
                 .compose(opened -> callAll(stream, (keeper, stripe) -> {
-                    // The stream may have become idle on the way here.
+                    // The stream may have become idle since it was opened above.
                     StripeOwner owner = keeper.stripe((KeeperStream) stream, stripe);
                     return stream.snapshot(stripe).isOpen()
                             ? Future.succeededFuture(owner.seal())
@@ -282,12 +288,15 @@ public final class KeeperGroup implements Keepers, Appends, SealedChunks, Stripe
         return call(owner(stream, 0), keeper -> Future.succeededFuture(keeper.rest(stream, folded, lostThrough)));
     }
 
-    /** True if no append waits for an answer. */
+    /** True if no append waits for its response. */
     public Future<Boolean> isQuiet() {
         return all(Keeper::isQuiet);
     }
 
-    /** Ends the connections of all keepers that have answered every append, and refuses further ones. True if these were all keepers. */
+    /**
+     * Stops each keeper whose appends all have their responses: it closes its connection, and refuses further appends.
+     * True if all keepers have stopped.
+     */
     public Future<Boolean> stopIfQuiet() {
         return all(Keeper::stopIfQuiet);
     }
@@ -298,7 +307,7 @@ public final class KeeperGroup implements Keepers, Appends, SealedChunks, Stripe
         return Future.all(answers).map(all -> all.<Boolean>list().stream().allMatch(yes -> yes));
     }
 
-    // ---- figures, for any thread ----
+    // ---- metrics, for any thread ----
 
     /** See {@link KeeperCounters#refusing}. */
     public String refusing() {
@@ -315,12 +324,12 @@ public final class KeeperGroup implements Keepers, Appends, SealedChunks, Stripe
         memory.diskHas(leftBytes, trouble);
     }
 
-    /** Heap bytes of all timelines, and of the appends on their way to them. */
+    /** Heap bytes of this shard's events in memory, and of its appends in progress. */
     public long memoryBytes() {
         return memory.ownBytes();
     }
 
-    /** The obstacle to a keeper's connection; empty if all are connected. */
+    /** The reason why a keeper isn't connected to Redis; empty if all are connected. */
     public String trouble() {
         return first(keeper -> keeper.loop.trouble());
     }

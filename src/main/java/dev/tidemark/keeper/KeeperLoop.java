@@ -18,15 +18,15 @@ public final class KeeperLoop {
     private static final Logger LOG = LoggerFactory.getLogger(KeeperLoop.class);
     /** Delay up to which a loop counts as on time. */
     private static final long LATE_NS = 80_000_000;
-    /** Speed that even the slowest disk under Redis is expected to have. */
+    /** Write speed that even the slowest disk under Redis is expected to have. */
     private static final long LIVE_LOG_BYTES_PER_MS = 2 << 10;
     /** Appends that are sent within this time may share one write to Redis's disk. */
     private static final long BURST_NS = 50_000_000;
 
-    /** Factor by which an append waits longer for a busy Redis than for a silent one. */
+    /** Factor by which an append waits longer for a busy Redis than for one that sends no responses at all. */
     private static final int BUSY_FACTOR = 10;
 
-    /** Factor by which an append waits longer for its opening while other stripes open. */
+    /** Factor by which an append waits longer for its stripe to open while other stripes are opening. */
     private static final int OPENINGS_FACTOR = 3;
     /** Time without an opening after which the openings count as stalled. */
     private static final long OPENINGS_PAUSE_NS = 2_000_000_000;
@@ -49,22 +49,24 @@ public final class KeeperLoop {
     private volatile boolean stopped;
     private long connectAtNs;
     private long backoffNs = BACKOFF_NS_MIN;
-    /** Time at which Redis last answered an append. */
+    /** Time of Redis's last response to an append. */
     private long answeredNs;
 
-    /** True if an append was sent since that answer, and the time of the first one. */
+    /**
+     * True if an append was sent since Redis's last response. {@link #askedNs} is the time of the first such append.
+     */
     private boolean asked;
 
     private long askedNs;
 
-    /** Bytes that Redis may have to write before its next answer. */
+    /** Bytes that Redis may have to write before its next response. */
     private long bytesAhead;
 
     private volatile String trouble = "";
     /** Latest time at which the loop should run again. */
     private volatile long beatDueNs;
 
-    /** Time until which the loop catches up with what arrived while it stood still. */
+    /** Time until which the loop counts as catching up with the input that arrived during a pause of its own. */
     private long caughtUpNs;
 
     private long openingsUntilNs;
@@ -91,12 +93,15 @@ public final class KeeperLoop {
         this.openingsUntilNs = answeredNs;
     }
 
-    /** Notes that a stripe has opened. */
+    /** Records that a stripe has opened. */
     public void opened() {
         openingsUntilNs = clock.monotonicNs() + OPENINGS_PAUSE_NS;
     }
 
-    /** Longest time that an append waits for its stripe to open. After a start, many stripes wait their turn, and that is no standstill. */
+    /**
+     * Longest time that an append waits for its stripe to open. It is longer while other stripes are opening, because
+     * after a start many openings queue up.
+     */
     public long openMsMax() {
         return limits.openMs() * (clock.monotonicNs() - openingsUntilNs < 0 ? OPENINGS_FACTOR : 1);
     }
@@ -109,7 +114,7 @@ public final class KeeperLoop {
         return appender;
     }
 
-    /** The obstacle to the connection; empty if the connection stands. Any thread. */
+    /** The reason why there is no connection to Redis; empty if there is one. Any thread. */
     public String trouble() {
         return trouble;
     }
@@ -127,7 +132,7 @@ public final class KeeperLoop {
             closed.set(true);
             lost(lost);
         });
-        // A connection may report its end before it gets here, and reports that only once.
+        // A connection may report that it has closed before this step runs, and reports that only once.
         return attempt.compose(made -> closed.get()
                         ? Future.<StripeAppender>failedFuture(
                                 new LiveLogException(LiveLogException.Kind.NOT_SENT, trouble))
@@ -173,7 +178,7 @@ public final class KeeperLoop {
         }
     }
 
-    /** Ends the connection for good. Appends in flight get no answer from here. */
+    /** Closes the connection, and never reconnects. Appends in flight get no response from this class. */
     void stop() {
         stopped = true;
         if (appender != null) {
@@ -186,16 +191,16 @@ public final class KeeperLoop {
         return stopped;
     }
 
-    // ---- answers of Redis ----
+    // ---- responses of Redis ----
 
-    /** Notes that Redis has answered an append. */
+    /** Records that Redis has responded to an append. */
     public void answered() {
         answeredNs = clock.monotonicNs();
         asked = false;
         bytesAhead = bytesInFlight();
     }
 
-    /** Notes that an append was sent to Redis. */
+    /** Records that an append was sent to Redis. */
     public void asked() {
         long nowNs = clock.monotonicNs();
         if (!asked) {
@@ -211,7 +216,10 @@ public final class KeeperLoop {
         return appender == null ? 0 : appender.bytesInFlight();
     }
 
-    /** Notes why a stripe couldn't be opened, or couldn't resume. */
+    /**
+     * Takes the failure of a stripe's opening or resumption. Health reports it if the key holds something other than a
+     * live log.
+     */
     public void notOpened(Throwable cause) {
         if (cause instanceof LiveLogException refusal && refusal.kind() == LiveLogException.Kind.WRONG_KEY) {
             counters.wrongKey(String.valueOf(refusal.getMessage()), clock.monotonicNs());
@@ -219,36 +227,46 @@ public final class KeeperLoop {
     }
 
     /**
-     * Longest time that Redis may need for the next answer. The time grows with the bytes in flight, or a busy disk would pass for a dead
-     * Redis. Appends that follow during the silence add nothing, or a high load would hide a dead Redis.
+     * Longest time that Redis may need for its next response. The time grows with the bytes in flight, or a busy disk
+     * would look like a dead Redis. Appends that are sent during the silence add nothing, or a high load would hide a
+     * dead Redis.
      */
     public long silentMsMax() {
         return limits.resumeMs() + Math.min(bytesAhead, bytesInFlight()) / LIVE_LOG_BYTES_PER_MS;
     }
 
-    /** True if Redis has answered no append for so long that it counts as silent. */
+    /**
+     * True if Redis has responded to no append for longer than {@link #silentMsMax}, and a pause of this loop can't be
+     * the cause.
+     */
     public boolean isSilent() {
         return (clock.monotonicNs() - answeredNs) / 1_000_000 > silentMsMax() && !isCatchingUp();
     }
 
-    /** True after a pause of the loop itself. Answers may be unread then, and commands unsent. */
+    /** True during and shortly after a pause of the loop itself. Responses may be unread then, and commands unsent. */
     private boolean isCatchingUp() {
         return awayNs() > 0 || clock.monotonicNs() - caughtUpNs < 0;
     }
 
-    /** Longest time that an append waits now for its turn at an open stripe. */
+    /** Longest time that an append may now wait in the queue of an open stripe. */
     public long turnMsMax() {
         return (isCatchingUp() ? BUSY_FACTOR : 1) * limits.resumeMs();
     }
 
-    /** Longest time that an append waits for its answer now. A busy Redis gets much more time than a silent one. */
+    /**
+     * Longest time that an append may now wait for Redis's response. A busy Redis gets much more time than a silent
+     * one.
+     */
     public long answerMsMax() {
         return isSilent() ? silentMsMax() : Math.max(BUSY_FACTOR * limits.resumeMs(), silentMsMax());
     }
 
     // ---- for any thread ----
 
-    /** Promises that the loop runs again within {@code ms}. A late loop gets the time that it has missed to catch up. */
+    /**
+     * Sets the deadline of the loop's next tick to {@code ms} from now. A loop that has missed its last deadline gets
+     * the missed time to catch up.
+     */
     void beatsWithin(long ms) {
         long nowNs = clock.monotonicNs();
         if (awayNs() > 0) {
@@ -263,7 +281,7 @@ public final class KeeperLoop {
         return clock.monotonicNs() - beatDueNs - LATE_NS;
     }
 
-    /** True if others may append to the stripes here without our knowledge. Any thread. */
+    /** True if another owner may have taken over, and may append to this loop's stripes. Any thread. */
     boolean isOusted() {
         return connector.isTaken();
     }

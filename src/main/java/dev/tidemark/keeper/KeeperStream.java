@@ -31,37 +31,46 @@ import java.util.function.Supplier;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/** A stream that its keepers publish and everybody else reads. The state of each feature is a part with its own writer. */
+/**
+ * A stream in memory. Its keepers publish snapshots here, and any thread reads them. The state of each feature, such as
+ * {@link StreamLife}, is a separate object with its own writer.
+ */
 public final class KeeperStream implements LiveStream {
-    /** One stripe, as its keeper shows it to everybody. Written by the keeper, except for {@link #isUsed} and {@link #readDepth}; read by any thread. */
+    /**
+     * The published state of one stripe. The keeper writes it, except for {@link #isUsed} and {@link #readDepth}; any
+     * thread reads it.
+     */
     public static final class Stripe {
         volatile StripeSnapshot snapshot = StripeSnapshot.COLD;
         public volatile List<OrdinalRange> voided = List.of();
-        /** W as the keeper has last heard of it. */
+        /** The watermark that was last reported to the keeper. */
         public volatile Position folded = Position.ZERO;
 
-        /** The position above which the last opening has begun its entries. */
+        /** Entries that were appended since the last opening lie above this position. */
         public volatile Position openedAbove = Position.ZERO;
 
         /** True while the stream's record lacks the loss that the last opening has found. */
         public volatile boolean isStoringLoss;
 
-        /** True if only the record and Redis show that loss. Older versions don't read the record. */
+        /**
+         * True if only the stream's record and Redis show the loss that the last opening has found. Older versions
+         * don't read losses from the record.
+         */
         public volatile boolean isLossOnlyInRedis;
 
-        /** True while appends are taken and the live log can be read. */
+        /** True while the stripe accepts appends, and the live log can be read. */
         public volatile boolean isReachable;
         /** The event loop of the keeper; null if the stripe was never used. */
         public volatile @Nullable KeeperLoop loop;
         /** True if the stream was used since the keeper last checked. */
         public volatile boolean isUsed;
 
-        /** The deepest read since the keeper last checked, in events. */
+        /** The most events that a read has asked for since the keeper last checked. */
         public volatile int readDepth;
 
         public volatile FoldStatus.@Nullable LiveLog liveLogAtOpening;
 
-        /** Gives {@link #readDepth}, and begins anew. */
+        /** Returns {@link #readDepth}, and resets it. */
         public synchronized int takeReadDepth() {
             int depth = readDepth;
             readDepth = 0;
@@ -88,7 +97,7 @@ public final class KeeperStream implements LiveStream {
     /** Set before anybody else sees the stream. */
     volatile Idling idling = Idling.NEVER;
 
-    /** True until the stream has been idle. */
+    /** True if this process has created the stream, and the stream hasn't been idle since. */
     private volatile boolean createdHere;
 
     private final Function<KeeperStream, Future<Void>> opener;
@@ -97,23 +106,29 @@ public final class KeeperStream implements LiveStream {
     private final CopyOnWriteArrayList<Runnable> watchers = new CopyOnWriteArrayList<>();
 
     /**
-     * Earliest millisecond of this stream's ids. A deleted stream of the same name had ids ahead of the clock, which must not be given
-     * again.
+     * Earliest millisecond of this stream's ids. A deleted stream of the same name may have had ids ahead of the clock,
+     * which must not be assigned again.
      */
     public volatile long idsFromMs;
 
-    /** Wall time at which a stripe has last put its ids behind those of the others, while these were ahead of the clock. */
+    /**
+     * Wall time at which a stripe last moved its ids past those of the other stripes, while these were ahead of the
+     * clock.
+     */
     public volatile long idsSteppedMs;
 
-    /** Gives null while the shard has no collection. Set before anybody else sees the stream. */
+    /** Supplies the shard's collections, or null while there are none. Set before other threads see the stream. */
     Supplier<@Nullable Copying> copying = () -> null;
 
-    /** Time that the creation has waited for room in Redis, until the first append has its response. */
+    /**
+     * Time that the stream's creation has waited for room in Redis. It counts towards the wait of the first append,
+     * whose response resets it.
+     */
     volatile long creationWaitNs;
 
     private volatile boolean deleted;
 
-    // The directory writes these.
+    // StreamDirectory writes these when an adopted key was recreated, and a new stream replaces this one.
     volatile boolean isRenewed;
     volatile boolean hasBegunRenewal;
 
@@ -131,7 +146,8 @@ public final class KeeperStream implements LiveStream {
         this.entry = entry;
         this.siblings = entry.record().membership() == null ? null : new Siblings();
         this.createdHere = createdHere;
-        // A restore may lack the erased events, and their ids would hide new ones.
+        // New ids must lie above the erased ones, or they would be hidden too. After a restore, only the record may
+        // show these.
         idsFromMs = entry.record().erasure().isEmpty()
                 ? 0
                 : entry.record().erasure().highest().ms() + 1;
@@ -222,7 +238,10 @@ public final class KeeperStream implements LiveStream {
         return entry.record().eventsFormat() >= StoredFormat.DURABLE_STREAMS;
     }
 
-    /** The node in the ids that a stripe mints. A member has one stripe, and uses its own number. */
+    /**
+     * The number that a stripe puts into the node field of its ids: its own index, or for a member of a spread stream
+     * the member's index.
+     */
     public int node(int stripe) {
         Membership member = membership();
         return member == null ? stripe : member.index();
@@ -320,7 +339,7 @@ public final class KeeperStream implements LiveStream {
         return folding.redisLacksThrough();
     }
 
-    /** Notes a request, so that the stream stays awake and its keepers hold on to their memory for a while. */
+    /** Records a request, so that the stream stays awake and its keepers keep its events in memory for a while. */
     void used() {
         idling.touch();
         for (Stripe stripe : stripes) {
@@ -369,7 +388,7 @@ public final class KeeperStream implements LiveStream {
         return losses.needRedis();
     }
 
-    // ---- times without use ----
+    // ---- idle and awake ----
 
     public Idling idling() {
         return idling;
@@ -425,7 +444,7 @@ public final class KeeperStream implements LiveStream {
         return Position.max(newest(), idling.last);
     }
 
-    /** Shows the stream as if it had never been opened. */
+    /** Resets the published state when the stream becomes idle, as if it had never been opened. */
     void closed() {
         createdHere = false;
         Stripe stripe = published(0);
@@ -451,7 +470,10 @@ public final class KeeperStream implements LiveStream {
         advanced();
     }
 
-    /** Tells the followers that there is more, or that the live log came or went. */
+    /**
+     * Wakes the followers and watchers, because there are new events, or because the live log became reachable or
+     * unreachable.
+     */
     public void advanced() {
         for (Runnable follower : followers) {
             follower.run();

@@ -6,14 +6,17 @@ import dev.tidemark.livelog.StripeAppender.Witness;
 import io.vertx.core.Future;
 
 /**
- * Remembers the last acknowledged entry of each stripe, outside of this process and of Redis. So a start notices what Redis lacks. Any
- * thread may ask for a stripe; the answer belongs to the stripe's keeper.
+ * Stores the last acknowledged entry of each stripe, outside of this process and of Redis. So a start notices if Redis
+ * has lost events. Any thread may call {@link #of}; only the stripe's keeper uses the result.
  */
 public interface LastAcknowledged {
-    /** True if all acknowledgements of the predecessor are remembered; otherwise the newest may be missing. */
+    /** True if all acknowledgements of the previous process were stored; otherwise the newest may be missing. */
     boolean isExact();
 
-    /** True if Redis has gone back to before the start. A note in doubt wouldn't show that. Completes on the caller's context. */
+    /**
+     * True if Redis has gone back to a state from before this start. An entry that isn't {@link Stripe#isCertain
+     * certain} wouldn't show that. Completes on the caller's context.
+     */
     default Future<Boolean> isRedisOlder() {
         return Future.succeededFuture(false);
     }
@@ -25,20 +28,20 @@ public interface LastAcknowledged {
         /** Entry id; {@link Position#ZERO} if there is none. */
         Position entry();
 
-        /** Ordinal of that entry; negative if nothing is known of the stripe. */
+        /** Ordinal of the last acknowledged entry; negative if nothing is known of the stripe. */
         long ordinal();
 
-        /** The same as a witness, by which a live log proves to be this stripe's. */
+        /** Entry and ordinal together, by which an opening verifies that a live log belongs to this stripe. */
         default Witness witness() {
             return new Witness(entry(), ordinal());
         }
 
-        /** Notes that all entries up to {@code entry} are acknowledged. Doesn't block. */
+        /** Records that all entries up to {@code entry} are acknowledged. Doesn't block. */
         void acknowledged(Position entry, long ordinal);
 
         /**
-         * False if later acknowledgements may be missing: the machine has stopped since the stripe was open last, or that opening has found
-         * a loss and no append has followed.
+         * False if later acknowledgements may be missing: the machine has crashed since the stripe was last open, or
+         * the last opening has found a loss and no append has followed.
          */
         boolean isCertain();
 

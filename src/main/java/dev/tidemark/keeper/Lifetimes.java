@@ -23,25 +23,34 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Decides when a stream's time is over, and ends the stream. A lifetime begins with the server's time of the last append, which the newest
- * id tells, or with a later time on record. Whatever isn't known can only make the time later. Any thread; futures complete on the caller's
- * context.
+ * Finishes and expires streams whose time is over. A lifetime runs from the server's time of the last append, which the
+ * newest id shows, or from a later time in the stream's record. Missing knowledge can only postpone the end. Any
+ * thread; futures complete on the caller's context.
  */
 public final class Lifetimes {
 
-    /** An import moves the time on record ahead by this at most, so that not each request writes the record. */
+    /**
+     * Most time by which an import sets the record's time of the last write ahead of the clock. So not every request
+     * writes the record.
+     */
     private static final long IMPORT_LEAD_MS = 60_000;
 
     /** Longest interval at which an adopted stream is checked for the absence of its key. */
     private static final long KEY_LOOK_MS = 60_000;
 
-    /** A lifetime that is set again begins anew only if it has run for longer, so that not each append comes with a write of the record. */
+    /**
+     * Setting the same lifetime again restarts it only if it has run for longer than this. So a client that sets it
+     * with every append causes few writes of the record.
+     */
     private static final long RENEWAL_MS = 1_000;
 
-    /** A read moves the time on record ahead by this at most, so that few reads write the record. */
+    /**
+     * Most time by which a read sets the record's time of the last read ahead of the clock. So few reads write the
+     * record.
+     */
     private static final long READ_LEAD_MS = 3_600_000;
 
-    /** A creation that takes longer doesn't count for a lifetime that runs from the last use. */
+    /** If a creation takes longer than this, a lifetime that runs from the last use begins at the creation's end. */
     private static final long CREATION_MS = 100;
 
     private final StreamDirectory streams;
@@ -69,7 +78,7 @@ public final class Lifetimes {
         removals = log;
     }
 
-    /** Logs a change of the settings that remove events. The head does that for a spread stream. */
+    /** Logs a change of the settings that remove events. For a spread stream, only the head logs it. */
     void changed(KeeperStream stream, StreamSettings before) {
         String how = stream.settings().limitsChangedFrom(before);
         Membership member = stream.membership();
@@ -83,7 +92,7 @@ public final class Lifetimes {
         doubted.settle();
     }
 
-    // ---- times, Unix milliseconds; Long.MAX_VALUE for never. Those of a stream that isn't open may be too early.
+    // ---- deadlines, in Unix milliseconds; Long.MAX_VALUE for never. For a closed stream they may be too early.
 
     private static long lifeSinceMs(KeeperStream stream) {
         return Math.max(idleSinceMs(stream), stream.entry.record().lifeFromMs());
@@ -94,7 +103,7 @@ public final class Lifetimes {
         if (stream.adoption() != null) {
             return record.keyGoneMs() == 0 ? Long.MAX_VALUE : Math.max(record.keyGoneMs(), record.lifeFromMs());
         }
-        // An event can stand a whole window before its arrival.
+        // An event's id can be a whole acceptance window earlier than its arrival.
         long newestMs = stream.id().generation().isAdopted()
                 ? 0
                 : stream.newestKnown().ms() + stream.settings().acceptanceWindowMs();
@@ -112,7 +121,7 @@ public final class Lifetimes {
     }
 
     private static long finishesMs(KeeperStream stream, long writableSinceMs) {
-        // The opening may find that a finish is lost.
+        // A closed stream's finish doesn't count yet, because the opening may find it lost.
         return stream.finish() != null && (stream.isIdle() || stream.snapshot().isOpen())
                 ? Long.MAX_VALUE
                 : after(
@@ -121,9 +130,10 @@ public final class Lifetimes {
     }
 
     /**
-     * The time at which {@link #look} has something to do.
+     * The time at which {@link #look} must next run for a stream.
      *
-     * @param writableSinceMs the end of the last outage, or the start. Writers get a whole {@code finish_after_idle} from there
+     * @param writableSinceMs the end of the last outage, or the time of the start. Writers get a whole {@code
+     *     finish_after_idle} from then on
      */
     public long nextMs(KeeperStream stream, long writableSinceMs) {
         long lifetimeMs = stream.settings().lifetimeMs();
@@ -161,7 +171,10 @@ public final class Lifetimes {
                         : finish(stream, writableSinceMs, appends));
     }
 
-    /** The finish names the end that it has seen. So a writer that comes in the same moment either wins, or is refused. */
+    /**
+     * Finishes an inactive stream. The append names the end that it expects, so a concurrent writer either prevents the
+     * finish, or is refused.
+     */
     private Future<Void> finish(KeeperStream stream, long writableSinceMs, Appends appends) {
         return stream.open()
                 .compose(opened -> streams.changes.run(stream.name(), () -> {
@@ -182,7 +195,9 @@ public final class Lifetimes {
                         : Future.failedFuture(failure));
     }
 
-    /** Deletes a stream whose {@code expire_after} is over, and never fails. Null if the time is known not to be over. */
+    /**
+     * Deletes a stream that has expired; the future never fails. Returns null if the stream certainly hasn't expired.
+     */
     @Nullable
     Future<Void> expireIfDue(KeeperStream stream) {
         long atMs = expiresMs(stream);
@@ -191,7 +206,10 @@ public final class Lifetimes {
                 : expire(stream).otherwiseEmpty();
     }
 
-    /** Decides in the turn of the name, and without an append under way. So neither a setting nor the last event can change meanwhile. */
+    /**
+     * Deletes a stream if it has really expired. The check holds the lock of the stream's name, and runs while no
+     * append is in progress. So neither a setting nor the last event can change meanwhile.
+     */
     private Future<Void> expire(KeeperStream stream) {
         return stream.open()
                 .compose(opened ->
@@ -250,7 +268,9 @@ public final class Lifetimes {
                 : Future.succeededFuture();
     }
 
-    /** Makes the time of a stream's last append known, and deletes the stream if its time is over. */
+    /**
+     * Opens a stream if that is needed to know the time of its last append, and deletes the stream if it has expired.
+     */
     private Future<Void> settle(StreamName name) {
         KeeperStream stream = streams.find(name);
         if (stream == null || expiresMs(stream) == Long.MAX_VALUE) {
@@ -275,7 +295,7 @@ public final class Lifetimes {
 
     // ---- the record
 
-    /** Notes since when the key of an adopted stream is gone, or that it is back. */
+    /** Writes to an adopted stream's record since when its key is missing, or that the key is back. */
     private Future<Void> noteKey(KeeperStream stream) {
         Sources.Key key = stream.adoption() == null ? Sources.Key.UNKNOWN : sources.key(stream);
         long goneMs = stream.entry.record().keyGoneMs();
@@ -314,7 +334,7 @@ public final class Lifetimes {
                 : renewLifetime(stream, clock.wallMs() + leadMs, 0);
     }
 
-    /** See {@link Streams#renew}. In the turn of the name, where an expiry is decided too. */
+    /** See {@link Streams#renew}. Holds the lock of the stream's name, so that it can't race with an expiry. */
     Future<Void> renew(KeeperStream stream) {
         doubted.read(stream);
         if (!stream.settings().expiresFromUse() || lifeSinceMs(stream) >= clock.wallMs()) {
@@ -328,7 +348,10 @@ public final class Lifetimes {
                         : renewLifetime(stream, 0, clock.wallMs() + leadMs));
     }
 
-    /** Lets a lifetime that runs from the last use begin at the end of a slow creation. In the turn of the name. */
+    /**
+     * Restarts a lifetime that runs from the last use, if the creation was slow. The caller holds the lock of the
+     * stream's name.
+     */
     Future<Void> created(KeeperStream stream) {
         return stream.settings().expiresFromUse() && clock.wallMs() - stream.createdMs() > CREATION_MS
                 ? renewLifetime(stream, clock.wallMs() + CREATION_MS, 0).otherwiseEmpty()

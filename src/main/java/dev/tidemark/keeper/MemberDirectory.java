@@ -17,8 +17,8 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The changes to the members of spread streams in one shard. Each takes the turn of its name in the {@link StreamDirectory}. Any thread;
- * futures complete on the caller's context.
+ * Creates, changes and deletes the members of spread streams in one shard. Changes to one stream name run one at a
+ * time, under the {@link StreamDirectory}'s lock of that name. Any thread; futures complete on the caller's context.
  */
 public final class MemberDirectory {
     private final StreamDirectory streams;
@@ -34,7 +34,7 @@ public final class MemberDirectory {
         this.clock = clock;
     }
 
-    /** False if the records here may be outdated. */
+    /** False if the shard may have another owner, so that the records here may be outdated. */
     public boolean isOurs() {
         return !streams.taken.getAsBoolean();
     }
@@ -45,15 +45,15 @@ public final class MemberDirectory {
     }
 
     /**
-     * The record of the stream with that name; null if there is none. It lacks the losses, because a head compares the texts that its members
-     * send back, and older versions drop that attribute.
+     * The record of the stream with that name, without its losses; null if there is none. The losses are left out
+     * because a head compares the texts that its members send back, and older versions drop that attribute.
      */
     public @Nullable StreamRecord record(StreamName name) {
         KeeperStream stream = streams.find(name);
         return stream == null ? null : stream.entry.record().withoutLosses();
     }
 
-    /** Lets a member's frontier go to an event of another member. */
+    /** Moves a member's frontier up to an event of another member. */
     public void reach(KeeperStream member, Position newest) {
         Siblings siblings = Objects.requireNonNull(member.siblings);
         if (newest.isAfter(siblings.reached())) {
@@ -74,7 +74,7 @@ public final class MemberDirectory {
         });
     }
 
-    /** Completes when the head's record would outlive a loss of Redis. */
+    /** Completes when the head's record would survive a loss of Redis. */
     public Future<Void> secure(KeeperStream head) {
         return streams.foldAll(head);
     }
@@ -97,12 +97,13 @@ public final class MemberDirectory {
     // ---- the other members
 
     /**
-     * Creates, changes or deletes a member, so that it agrees with its head. The head is asked within the turn of the name. So an older
-     * answer never follows a newer one, and a request that comes late can't bring a deleted member back.
+     * Creates, changes or deletes a member, so that it agrees with its head. The head is queried under the lock of the
+     * name. So an older response is never applied after a newer one, and a late request can't bring a deleted member
+     * back.
      *
      * @param index the number that a member has in this shard; above 0
-     * @param ask gives the record that has the name in the head's shard now
-     * @return that record
+     * @param ask fetches the current record of that name from the head's shard
+     * @return the fetched record
      */
     public Future<Optional<StreamRecord>> conform(
             StreamName name, int index, Supplier<Future<Optional<StreamRecord>>> ask) {
@@ -114,7 +115,10 @@ public final class MemberDirectory {
                                 .map(found)));
     }
 
-    /** Deletes a member if its head was deleted. The head's shard is asked within the turn of the name, as in {@link #conform}. */
+    /**
+     * Deletes a member if its head was deleted. The head's shard is queried under the lock of the name, as in {@link
+     * #conform}.
+     */
     public Future<Void> removeIf(KeeperStream member, Supplier<Future<Boolean>> isHeadDeleted) {
         return streams.changes.run(
                 member.name(),
@@ -125,7 +129,10 @@ public final class MemberDirectory {
                                 : Future.succeededFuture()));
     }
 
-    /** Only the head's deletion, or a new stream of that name, ends a member. */
+    /**
+     * Applies a head's record to its member here. A member is deleted only if its head is being deleted, or if a new
+     * stream has taken the name.
+     */
     private Future<Void> conform(StreamRecord head, int index) {
         KeeperStream there = streams.find(head.id().name());
         boolean same = there != null && there.id().equals(head.id());
@@ -156,7 +163,10 @@ public final class MemberDirectory {
         return changes;
     }
 
-    /** A live stream has had all its members. So one that is missing was lost, and may have had events. */
+    /**
+     * Creates a missing member. A live stream has had all its members, so there the member was lost, and may have had
+     * events.
+     */
     private Future<Void> create(StreamRecord head, int index) {
         boolean lost = Objects.requireNonNull(head.membership()).isLive();
         long lostBelowMs = lost ? Math.max(ids.startMs(), IdReservation.above(0, clock.wallMs())) : 0;

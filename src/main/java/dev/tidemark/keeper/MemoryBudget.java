@@ -5,22 +5,24 @@ import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The room that the appends of all keepers share: our own memory ({@code memory.max}), the memory of Redis, and the disk under Redis. A
- * client that takes much is refused first, so others still find room. Any thread.
+ * Decides whether an append has room: in the server's memory ({@code memory.max}), in the memory of Redis, and on
+ * Redis's disk. All keepers of a shard share one budget. A stripe that takes much is refused first, so others still
+ * find room. Any thread.
  *
- * <p>Our memory is shared with the other shards of the process. It holds timelines, and appends under way. The last eighth is a reserve. Memory is freed as soon as the reserve is touched. In
- * the second half of the reserve, a stripe may hold at most as much as is left.
+ * <p>The server's memory is shared with the other shards of the process. It holds events, and appends in progress. The
+ * last eighth is a reserve, and memory is freed as soon as the reserve is touched. In the second half of the reserve, a
+ * stripe may hold at most as much as is still free.
  *
- * <p>Redis and the disk are checked now and then. Between two checks of Redis, a stripe may add at most as much as is left at that moment.
- * Redis ends when it can't write its append-only file, so appends are refused before the disk is full.
+ * <p>Redis and the disk are checked periodically. Between two checks of Redis, a stripe may add at most as much as is
+ * still free. Redis exits when it can't write its append-only file, so appends are refused before the disk is full.
  */
 public final class MemoryBudget {
     private static final int RESERVE_PART = 8;
     private static final int WAITING_PART = 2;
     private static final long UNPACKED_BYTES_MAX = 8 << 20;
-    /** The part of the heap that streams may take before folded events give way to them. */
+    /** Folded events are released early once the streams' own objects take more than the heap divided by this. */
     private static final int STREAMS_PART = 8;
-    /** The part of {@code memory.max} that folded events keep even then. */
+    /** Folded events may keep {@code memory.max} divided by this, however many streams there are. */
     private static final int KEPT_PART = 8;
 
     /** Bytes that a stripe may always try to add to Redis: Redis itself decides then. */
@@ -37,10 +39,16 @@ public final class MemoryBudget {
     private final MemoryPool pool;
     private final AtomicLong bytes = new AtomicLong();
 
-    /** Bytes of the appends that wait for room. They count apart, or they would take the room that they wait for. */
+    /**
+     * Bytes of the appends that wait for room. They are counted separately, or they would take the room that they wait
+     * for.
+     */
     private final AtomicLong waitingBytes = new AtomicLong();
 
-    /** The free bytes that the last check found, less those sent since. Each check sets a new object. */
+    /**
+     * Redis's free bytes at the last check, minus those sent since. Each check sets a new object, by which a {@link
+     * Share} notices the check.
+     */
     private volatile AtomicLong redisLeft = room(Long.MAX_VALUE);
 
     private volatile AtomicLong diskLeft = room(Long.MAX_VALUE);
@@ -63,7 +71,7 @@ public final class MemoryBudget {
         bytes.addAndGet(difference);
     }
 
-    /** From now on, the other shards count our bytes. */
+    /** Joins the pool, so that the other shards count this shard's bytes. */
     void join() {
         pool.join(bytes);
     }
@@ -88,8 +96,8 @@ public final class MemoryBudget {
     }
 
     /**
-     * True if this many more bytes may come to a stripe that already holds {@code held}. An append of more than half the bound may come
-     * when half of the bound is free, because otherwise it never could.
+     * True if a stripe that already holds {@code held} bytes may take {@code more}. An append of more than half the
+     * bound is admitted when half of the bound is free, because otherwise it would never fit.
      */
     public boolean hasRoomFor(long more, long held) {
         long now = bytes();
@@ -98,7 +106,7 @@ public final class MemoryBudget {
                 || (more > bytesMax / 2 && now <= bytesMax / 2);
     }
 
-    /** True if there is room for events that only spare readers some work. */
+    /** True if there is room for events that are only cached for readers. */
     public boolean hasSpare(long more) {
         return surplus(more) <= 0 && more <= reserve;
     }
@@ -117,19 +125,22 @@ public final class MemoryBudget {
         waitingBytes.addAndGet(difference);
     }
 
-    /** True if too little is left although everything that could leave memory has left. */
+    /**
+     * True if so much of the reserve is in use that memory counts as short. Call it after releasing the events that can
+     * be released.
+     */
     boolean isShort() {
         return surplus(0) > reserve / 4;
     }
 
-    /** Number of bytes that must be freed before {@code more} may come, with the reserve kept free; 0 or less if none. */
+    /** Number of bytes that must be freed so that {@code more} bytes fit without the reserve; 0 or less if they fit. */
     long surplus(long more) {
         return bytes() + more - (bytesMax - reserve);
     }
 
     /**
-     * Number of bytes of folded events that should leave because there are very many streams; 0 or less if none. Streams and events together
-     * would leave the garbage collector too little of the heap.
+     * Number of bytes of folded events that should be released because there are very many streams; 0 or less if none.
+     * Otherwise streams and events together would leave the garbage collector too little free heap.
      */
     long crowdedOut() {
         long crowding = StreamCount.sum(pool.streams) - StreamCount.HEAP_BYTES / STREAMS_PART;
@@ -141,7 +152,7 @@ public final class MemoryBudget {
         pool.want(Math.min(more, bytesMax / 2), nowNs);
     }
 
-    /** Bytes that all keepers should leave free beside the reserve. */
+    /** Bytes that all keepers should keep free for a refused append, in addition to the reserve. */
     long wanted(long nowNs) {
         return pool.wanted(nowNs);
     }
@@ -149,11 +160,11 @@ public final class MemoryBudget {
     // ---- Redis, and the disk under Redis ----
 
     /**
-     * Takes the result of a check of Redis.
+     * Sets the result of a check of Redis's memory.
      *
      * @param leftBytes bytes until Redis is nearly full; {@link Long#MAX_VALUE} if there is no limit
-     * @param provisionalMax most bytes of a stripe's provisional events; below {@link Long#MAX_VALUE} if they must become final early,
-     *     because nothing else can be trimmed
+     * @param provisionalMax most bytes of a stripe's provisional events; below {@link Long#MAX_VALUE} if they must
+     *     become final early, because nothing else can be trimmed
      */
     void redisHas(long leftBytes, long provisionalMax) {
         redisLeft = room(leftBytes);
@@ -165,7 +176,7 @@ public final class MemoryBudget {
     }
 
     /**
-     * Takes the result of a check of the disk.
+     * Sets the result of a check of the disk.
      *
      * @param leftBytes bytes that appends may add; {@link Long#MAX_VALUE} for no limit
      * @param trouble reason for refusals: which disk, how much is free, how much is needed
@@ -180,11 +191,12 @@ public final class MemoryBudget {
     }
 
     /**
-     * Takes the room for an append in our memory, in Redis and on its disk. Returns what is full instead, if something is.
+     * Reserves room for an append in the server's memory, in Redis and on its disk.
      *
-     * @param heap bytes of our memory; {@link #changed} gives them back
-     * @param held bytes of our memory that the stripe holds already
+     * @param heap bytes of the server's memory; the caller releases them through {@link #changed}
+     * @param held bytes of the server's memory that the stripe holds already
      * @param added bytes that the append adds to Redis
+     * @return null on success; otherwise the resource that is full
      */
     public @Nullable RefusedFor take(long heap, long held, long added, Share share) {
         AtomicLong disk = diskLeft;
@@ -209,18 +221,18 @@ public final class MemoryBudget {
         return null;
     }
 
-    /** Room of so many bytes. Never so much that bytes which are given back to it could overflow. */
+    /** A counter of free bytes. Its value is capped, so that released bytes can't make it overflow. */
     private static AtomicLong room(long leftBytes) {
         return new AtomicLong(Math.min(leftBytes, Long.MAX_VALUE / 2));
     }
 
-    /** Gives back the room in Redis that compression has saved. */
+    /** Releases the room in Redis that compression has saved. */
     public void packed(long savedBytes, Share share) {
         share.added -= savedBytes;
         Objects.requireNonNull(share.check).addAndGet(savedBytes);
     }
 
-    /** Gives back the room of an append that wasn't sent. */
+    /** Releases the room of an append that wasn't sent. */
     public void giveBack(long heap, long added, Share share) {
         share.added -= added;
         diskLeft.addAndGet(added);

@@ -9,21 +9,27 @@ import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
 
-/** The memory that the keepers of all shards of a process share ({@code memory.max}). Each takes what it needs. Any thread. */
+/**
+ * The memory that the keepers of all shards of a process share ({@code memory.max}). No shard has a fixed part. Any
+ * thread.
+ */
 public final class MemoryPool {
     /** Time for which all keepers keep room for a refused append. Longer than the pause before its retry. */
     private static final long WANTED_NS = 3_000_000_000L;
 
-    /** The bytes of each running shard. A shard that has left counts no more, whatever it still gives back. */
+    /**
+     * The bytes of each running shard, and of each {@link #newShare}. A stopped shard is removed, so bytes that it
+     * releases later don't count.
+     */
     private volatile AtomicLong[] shares = {};
 
-    /** The memory for readers and consumers, which comes on top. */
+    /** The memory for readers and consumers, in addition to {@code memory.max}. */
     public final ClientMemory clients;
 
     /** For each shard, a call that counts the pending events of its groups, also of those that nobody has used since the start. */
     public final Set<Supplier<Future<Void>>> groupCounts = new CopyOnWriteArraySet<>();
 
-    /** The heap bytes that the streams of each shard count for. */
+    /** For each shard, the estimated heap bytes of its streams' objects. */
     final Set<AtomicLong> streams = new CopyOnWriteArraySet<>();
 
     // Guarded by this object.
@@ -46,12 +52,12 @@ public final class MemoryPool {
         }
     }
 
-    /** Bytes of the greatest append that was refused lately; 0 if there is none. */
+    /** Bytes of the largest append that was refused in the last seconds; 0 if there is none. */
     synchronized long wanted(long nowNs) {
         return nowNs - wantedUntilNs < 0 ? wanted : 0;
     }
 
-    /** A counter for bytes that others than keepers hold. The keepers leave room for these. */
+    /** Adds a counter for memory that is held outside the keepers. The keepers leave room for its bytes. */
     public AtomicLong newShare() {
         AtomicLong share = new AtomicLong();
         join(share);
@@ -66,7 +72,7 @@ public final class MemoryPool {
         shares = Arrays.stream(shares).filter(other -> other != share).toArray(AtomicLong[]::new);
     }
 
-    /** The bytes of all shards but one. */
+    /** The sum of all counters except {@code share}. */
     long bytesBesides(AtomicLong share) {
         long bytes = 0;
         for (AtomicLong other : shares) {

@@ -11,22 +11,30 @@ import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Frees memory of one keeper's stripes when all keepers together hold too much. Releases events in this order: those that are held twice,
- * for followers; folded ones, the oldest of all stripes first, even if tails would like to have them; sealed ones that aren't folded yet,
- * because Redis still has them. If all that isn't enough, provisional events become final early in the stripes that hold most, so that they
- * can be folded and released. On the keeper's event loop.
+ * Frees memory of one keeper's stripes when all keepers together hold too much. Runs on the keeper's event loop.
+ *
+ * <p>Events are released in this order. First, the second copies that are held for followers. Then folded events, the
+ * oldest of all stripes first, even if tails need them. Then sealed events that aren't folded yet, because Redis still
+ * has them. If that isn't enough, provisional events become final early in the stripes that hold most, so that they can
+ * be folded and released.
  */
 public final class MemoryRelief {
-    /** Pause after a look that could free nothing, because a look is expensive with many stripes. */
+    /** Pause after an attempt that freed nothing, because an attempt is expensive with many stripes. */
     private static final long FRUITLESS_NS = 20_000_000;
-    /** The same if nobody waits for the room. */
+    /**
+     * Pause after an attempt that found too few folded events to make room for the streams' objects. No append waits
+     * for that room.
+     */
     private static final long UNFOLDED_NS = 1_000_000_000;
 
     public final MemoryBudget budget;
     final IdleTails idleTails;
     private final Clock clock;
 
-    /** A stripe's place in the line of those with sealed chunks: the time at which the oldest one ends. */
+    /**
+     * A stripe's entry in the queue of stripes with sealed chunks, which is sorted by the time at which the oldest
+     * chunk ends.
+     */
     public record Oldest(long ms, long number, StripeMemory memory) {}
 
     private final NavigableSet<Oldest> sealed =
@@ -36,7 +44,7 @@ public final class MemoryRelief {
 
     /** The stripes with an acceptance window. */
     private final Set<StripeMemory> windows = new LinkedHashSet<>();
-    /** Heap bytes of this keeper's timelines. */
+    /** Heap bytes of this keeper's events. */
     private long bytes;
 
     private long notBeforeNs;
@@ -54,16 +62,16 @@ public final class MemoryRelief {
         this.crowdedNotBeforeNs = notBeforeNs;
     }
 
-    /** Notes that this keeper's timelines have grown or shrunk. */
+    /** Records that this keeper's events take {@code difference} more bytes, or fewer if it is negative. */
     public void changed(long difference) {
         bytes += difference;
         budget.changed(difference);
     }
 
     /**
-     * Gives a stripe another place in the line.
+     * Replaces a stripe's entry in the queue of stripes with sealed chunks, and returns the new entry.
      *
-     * @param oldest the stripe's oldest sealed chunk; null if it has none, and gets no place
+     * @param oldest the stripe's oldest sealed chunk; null if it has none, and so leaves the queue
      */
     public @Nullable Oldest place(StripeMemory memory, @Nullable Oldest before, @Nullable Chunk oldest) {
         if (before != null) {
@@ -84,7 +92,10 @@ public final class MemoryRelief {
         windows.remove(memory);
     }
 
-    /** Tries to make room for more bytes of a stripe that already holds {@code held}. False if that didn't help: then other keepers make room for the retry. */
+    /**
+     * Tries to free room for {@code more} bytes of a stripe that already holds {@code held}. Returns false if there is
+     * still too little; all keepers then free room for the retry.
+     */
     public boolean makesRoomFor(long more, long held) {
         free(budget.surplus(more));
         boolean hasRoom = budget.hasRoomFor(more, held);
@@ -95,7 +106,7 @@ public final class MemoryRelief {
         return hasRoom;
     }
 
-    /** Frees this keeper's share of the surplus. */
+    /** Frees this keeper's share of the bytes that all keepers together hold too many. */
     void tick() {
         long surplus = budget.surplus(budget.wanted(clock.monotonicNs()));
         free(shareOf(surplus));
@@ -149,7 +160,7 @@ public final class MemoryRelief {
         while (at != null && freed < wanted) {
             if (at.memory.nextLeavesMs(unfoldedToo) < Long.MAX_VALUE) {
                 Oldest next = sealed.higher(at);
-                // The stripe gets a later place, where this walk meets it again.
+                // The stripe moves back in the queue, where this loop meets it again.
                 freed += at.memory.releaseOldest(wanted - freed, next == null ? Long.MAX_VALUE : next.ms, unfoldedToo);
             }
             at = sealed.higher(at);

@@ -7,8 +7,9 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * Counts the streams that a list would give, without making the list. The first question for a prefix walks over its names; a counter
- * answers from then on. A name that is being created or deleted is in no counter, and is looked up instead. Any thread.
+ * Counts the streams that a list would return, without building the list. The first request for a prefix walks over its
+ * names; later ones read a counter. A name that is being created or deleted is in no counter, and is looked up instead.
+ * Any thread.
  */
 final class PrefixCounts {
     private static final int PREFIXES_MAX = 1_000;
@@ -17,24 +18,24 @@ final class PrefixCounts {
 
     // Guarded by this.
 
-    /** By prefix, the least recently used first. */
+    /** Number of streams by prefix, the least recently used prefix first. */
     private final Map<String, Long> counts = new LinkedHashMap<>();
 
-    /** Number of the changes under way, by name. */
+    /** Number of changes in progress, by stream name. */
     private final Map<String, Integer> changing = new HashMap<>();
 
     PrefixCounts(StreamDirectory directory) {
         this.directory = directory;
     }
 
-    /** Comes before each change that may add a name to the list, or remove one. */
+    /** Call this before each change that may add a name to the list, or remove one. */
     synchronized void begin(StreamName name) {
         if (changing.merge(name.value(), 1, Integer::sum) == 1) {
             add(name, -1);
         }
     }
 
-    /** Comes after that change, whatever its outcome. */
+    /** Call this after each change that {@link #begin} announced, whatever its outcome. */
     synchronized void end(StreamName name) {
         if (changing.computeIfPresent(name.value(), (same, open) -> open == 1 ? null : open - 1) == null) {
             add(name, 1);

@@ -1,6 +1,6 @@
 package dev.tidemark.keeper;
 
-/** Reasons why keepers refuse appends that they would take at another time; {@code /metrics} counts refusals by them. */
+/** The temporary reasons for which keepers refuse appends. {@code /metrics} counts refusals by these reasons. */
 public enum RefusedFor {
     MEMORY("memory", "memory.max is reached"),
     REDIS_MEMORY("redis_memory", "Redis is out of memory"),
@@ -20,12 +20,12 @@ public enum RefusedFor {
         return label;
     }
 
-    /** The reason in words, for people. */
+    /** The reason as text, for messages. */
     public String text() {
         return text;
     }
 
-    /** True if an operator should know. Other refusals concern only the client that sends too much. */
+    /** True if health should report the refusal. The other reasons concern only the client that sends too much. */
     boolean concernsAll() {
         return this == MEMORY || this == REDIS_MEMORY || this == DISK;
     }

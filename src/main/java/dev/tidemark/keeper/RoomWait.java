@@ -8,7 +8,7 @@ import dev.tidemark.runtime.Clock;
  * wait, folds can't make room, and appends are refused at once until one is stored again. On the keeper's event loop.
  */
 public final class RoomWait {
-    /** Time without a shortage after which the next one begins anew. */
+    /** A shortage counts as over after this time without an append that found no room. */
     private static final long OVER_NS = 10_000_000_000L;
 
     private final Clock clock;
@@ -23,7 +23,7 @@ public final class RoomWait {
         waitNs = waitMs * 1_000_000;
     }
 
-    /** Notes that an append has found no room. True if it may wait on. */
+    /** Records that an append has found no room. True if the append may keep waiting. */
     public boolean mayWait(long arrivedNs) {
         long nowNs = clock.monotonicNs();
         if (!isShort || nowNs - lastShortNs > OVER_NS) {

@@ -15,7 +15,7 @@ public interface SealedChunks {
      */
     Future<Position> seal(LiveStream stream);
 
-    /** Tells the keeper that everything at or below {@code watermark} is archived and forced, so that memory may release it. */
+    /** Reports that all events up to {@code watermark} are archived and fsynced, so that memory may release them. */
     void folded(LiveStream stream, int stripe, Position watermark, long lastOrdinal);
 
     /** Reports a loss that the fold has found, before the fold archives it. Completes when readers get the gap. */

@@ -7,18 +7,20 @@ import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.AtomicReference;
 
 /**
- * The knowledge that a member of a spread stream has of the other members: how far their events and their ids have come. Any thread.
+ * One member's knowledge of the other members of its spread stream: how far their events and their ids have advanced.
+ * Any thread.
  *
- * <p>After a kill, a member's ids begin some seconds ahead of the clock. The other members follow, or their newer events would sort below its
- * older ones. If ids then stood still until the clock arrives, they wouldn't tell which of two members had an event first. So the time of ids
- * goes on slowly, and all members compute it from their clocks and one shared number: the time at which the clock catches up.
+ * <p>After a kill, a member's ids begin some seconds ahead of the clock. The other members follow, or their newer
+ * events would sort below its older ones. If ids then stood still until the clock arrives, they wouldn't show which of
+ * two members had an event first. So the time of ids advances slowly. All members compute it from their clocks and one
+ * shared number: the time at which the clock catches up.
  *
- * <p>No member uses such ids before all have heard of them, with two exceptions. A new owner that gets no response within half a second
- * follows its own clock until it hears from the others. And if Redis has lost a member's newest events, the others' ids move to the end of
- * the gap, and show no order until all have heard of it.
+ * <p>No member uses such ids before all members know that number, with two exceptions. A new owner that gets no
+ * response within half a second follows its own clock until the others respond. And if Redis has lost a member's newest
+ * events, the others' ids move to the end of the gap, and show no order until all members know of it.
  */
 public final class Siblings {
-    /** Milliseconds of the clock for one millisecond of ids, while these are ahead. */
+    /** While ids are ahead of the clock, their time advances by one millisecond in this many. */
     public static final long SLOWNESS = 16;
 
     private final AtomicReference<Position> reached = new AtomicReference<>(Position.ZERO);
@@ -30,18 +32,18 @@ public final class Siblings {
 
     private volatile ArchiveCut cut = ArchiveCut.NONE;
 
-    /** Takes the head's word on how far to prune. */
+    /** Sets how far this member's archive may be pruned, as the head has decided. */
     public void pruneTo(ArchiveCut next) {
         cut = next;
     }
 
-    /** The head's last cut, unless the stream has another limit by now. */
+    /** The head's last decision on how far to prune; none if the stream's size limit has changed since. */
     ArchiveCut cutFor(long limitBytes) {
         ArchiveCut last = cut;
         return last.limitBytes() == limitBytes ? last : ArchiveCut.NONE;
     }
 
-    /** The newest event of the whole stream that is known here. The member's frontier goes there. */
+    /** The newest event of the whole stream that this member knows of. Its frontier advances to that position. */
     public Position reached() {
         return Objects.requireNonNull(reached.get());
     }
@@ -64,7 +66,7 @@ public final class Siblings {
         return caughtUpMs.get();
     }
 
-    /** Takes a {@link #caughtUpMs} that all members have heard of, if that is later. */
+    /** Adopts a {@link #caughtUpMs} that all members know, if it is later than the current one. */
     public void follow(long theirCaughtUpMs) {
         caughtUpMs.accumulateAndGet(theirCaughtUpMs, Math::max);
     }

@@ -12,31 +12,37 @@ public interface Sources {
     /** Names of the sources. */
     List<String> names();
 
-    /** True if a stream takes in this key. */
+    /** True if a stream has adopted this key. */
     default boolean has(Adoption adoption) {
         return false;
     }
 
-    /** Takes the entries of a key into its stream from now on, or goes on with other rules for trimming. */
+    /** Starts to read a key's entries into its stream, or applies changed rules for trimming. */
     void adopted(LiveStream stream, Adoption adoption);
 
-    /** The origin of an adopted stream, and how far its entries are taken in, by the names that users see. */
+    /** An adopted stream's origin and progress, under the field names that users see. */
     Map<String, Object> status(LiveStream stream, Adoption adoption);
 
-    /** The same, and all that takes a question to Redis: its consumer groups, and whether they keep a trim from going on. */
+    /**
+     * Returns {@link #status}, with the fields that need a request to Redis: the key's consumer groups, and whether
+     * they hold up a trim.
+     */
     default Future<Map<String, Object>> look(LiveStream stream, Adoption adoption) {
         return Future.succeededFuture(status(stream, adoption));
     }
 
-    /** Ends that, and removes our consumer group from the key. The key itself stays. Fails with a sentence about what is left. */
+    /**
+     * Stops reading the key, and removes our consumer group from it. The key itself stays. A failure's message says
+     * what remains in Redis.
+     */
     Future<Void> left(LiveStream stream);
 
-    /** The same as {@link #left} for a stream that has expired. Rules may adopt its key again. */
+    /** Like {@link #left}, for a stream that has expired. Rules may adopt its key again. */
     default Future<Void> expired(LiveStream stream) {
         return left(stream);
     }
 
-    /** The things that can be known of an adopted key. */
+    /** The state of an adopted key in its Redis. */
     enum Key {
         THERE,
         GONE,
@@ -48,11 +54,14 @@ public interface Sources {
         return Key.UNKNOWN;
     }
 
-    /** Polls the key now. The future completes on the caller's context. */
+    /** Polls the key now, and returns true if it is still missing. The future completes on the caller's context. */
     default Future<Boolean> isStillGone(LiveStream stream) {
         return Future.succeededFuture(false);
     }
 
-    /** Lets an entry be trimmed that is too large for the archive. Fails with not found if no such entry is held. */
+    /**
+     * Allows the trim of an entry that is too large for the archive. Fails with NOT_FOUND if no such entry holds up the
+     * trim.
+     */
     Future<Void> release(LiveStream stream, Adoption adoption, Position entry);
 }

@@ -13,8 +13,8 @@ public final class StreamChanges {
     private final AtomicBoolean isReported = new AtomicBoolean();
 
     /**
-     * @param onChange gets a change of memory or settings, and then no other before {@link #taken}
-     * @param onStored gets each call of {@link #stored}
+     * @param onChange called for a change of memory or settings, and then not again before {@link #taken}
+     * @param onStored called for each call of {@link #stored}
      */
     StreamChanges(KeeperStream stream, Consumer<KeeperStream> onChange, Consumer<KeeperStream> onStored) {
         this.stream = stream;
@@ -29,12 +29,12 @@ public final class StreamChanges {
         }
     }
 
-    /** Notes that somebody checks the changes now: the next one is reported again. */
+    /** Marks the reported changes as seen, so that the next change is reported again. */
     void taken() {
         isReported.set(false);
     }
 
-    /** Reports that the archive has more events, may drop some, or must be copied soon. */
+    /** Reports that the archive has more events, may be pruned, or must be copied soon. */
     public void stored() {
         onStored.accept(stream);
     }

@@ -8,10 +8,15 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
 
-/** The number of streams that exist or are being created, and its limits. Journals count only for the heap. Any thread. */
+/**
+ * Counts the streams that exist or are being created, estimates their heap, and enforces the limits on both. Journals
+ * count only for the heap. Any thread.
+ */
 final class StreamCount {
     static final long HEAP_BYTES = Runtime.getRuntime().maxMemory();
-    /** Heap bytes that an idle stream counts for. Each stream takes some half of what it counts for. */
+    /**
+     * Heap bytes that are budgeted for an idle stream. Idle or awake, a stream really takes about half of its budget.
+     */
     private static final long IDLE_BYTES = 560;
 
     private static final int COLLECTIONS_MAX = 16;
@@ -24,11 +29,11 @@ final class StreamCount {
     private final Clock clock;
     private final AtomicInteger count = new AtomicInteger();
     private final AtomicInteger idle = new AtomicInteger();
-    /** Heap bytes that they count for. */
+    /** Heap bytes that are budgeted for this shard's streams. */
     private final AtomicLong taken = new AtomicLong();
-    /** The same of all shards that share the heap. */
+    /** The {@link #taken} of each shard that shares the heap. */
     private volatile Set<AtomicLong> takenByShard = Set.of(taken);
-    /** Start of the minute in which creations are counted, and their number. Guarded by this. */
+    /** Start of the minute in which {@link #created} counts creations. Guarded by this. */
     private long minuteNs;
 
     private int created;
@@ -43,7 +48,10 @@ final class StreamCount {
         return (1 + 2L * stream.stripes()) * (4 << 10);
     }
 
-    /** Counts the streams of other shards for the heap too, until the result is run. */
+    /**
+     * Makes the heap limit cover the streams of all shards in {@code ofAll}. Running the result removes this shard from
+     * that set.
+     */
     Runnable shareHeap(Set<AtomicLong> ofAll) {
         ofAll.add(taken);
         takenByShard = ofAll;
@@ -54,7 +62,7 @@ final class StreamCount {
         return sum(takenByShard);
     }
 
-    /** The heap bytes that the streams of some shards count for. */
+    /** The heap bytes that are budgeted for the streams of these shards. */
     static long sum(Set<AtomicLong> takenByShard) {
         long sum = 0;
         for (AtomicLong one : takenByShard) {
@@ -99,7 +107,10 @@ final class StreamCount {
         return takenByAll() > HEAP_BYTES / 4 * 3;
     }
 
-    /** True if no further stream may wake. There is some room beyond that for new streams, so that old ones can be read and expire. */
+    /**
+     * True if no further stream may wake. This limit is a little above the one for creations, so that old streams can
+     * still be read and expire.
+     */
     boolean isFull() {
         return takenByAll() > HEAP_BYTES + HEAP_BYTES / 16;
     }
@@ -110,7 +121,7 @@ final class StreamCount {
         taken.addAndGet(-room(stream));
     }
 
-    /** Counts a stream whatever the limits say: it is there already, or its name is. */
+    /** Counts a stream without checking the limits, for a stream or name that exists already. */
     void addAnyway(KeeperStream stream) {
         if (stream.settings().isCollection()) {
             collections.add(stream.id());
@@ -120,7 +131,7 @@ final class StreamCount {
     }
 
     /**
-     * Counts a stream that somebody wants to create.
+     * Counts a stream that is about to be created.
      *
      * @throws Problem if there would be too many
      */

@@ -54,8 +54,10 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The streams of a shard by their names. Tells keepers and sources of each change that the {@link Catalog} makes. Changes to one name are made
- * one after the other; look-ups never wait.
+ * Finds, creates, changes and deletes the streams of a shard by name. The {@link Catalog} stores each change, and this
+ * class passes it on to the keepers and to the sources of adopted streams.
+ *
+ * <p>Changes to one name run one at a time: {@code changes} is an asynchronous lock for each name. Look-ups never wait.
  */
 public final class StreamDirectory implements Streams {
     private static final Logger LOG = LoggerFactory.getLogger(StreamDirectory.class);
@@ -73,18 +75,18 @@ public final class StreamDirectory implements Streams {
     final Clock clock;
     final CallerContext callers;
     final AwakeStreams awake = new AwakeStreams();
-    /** Null unless the shard has young streams. Set before anybody uses this directory. */
+    /** Null unless the shard has young streams. Set before the directory is used. */
     volatile @Nullable IdleStreams idle;
-    /** True if a cluster may have given the shard to another node. */
+    /** True if a cluster may have assigned the shard to another node. */
     volatile BooleanSupplier taken = () -> false;
     /** Null until the shard has a collection. */
     volatile @Nullable Copying copying;
 
     volatile Consumer<StreamRecord> onPlanned = record -> {};
 
-    /** The streams that have changed. */
+    /** The streams that have changed since the last {@link #takeChanged}. */
     private final Queue<KeeperStream> active = new ConcurrentLinkedQueue<>();
-    /** Latest time of a deleted stream's ids, if that is ahead of the clock. */
+    /** For deleted streams whose ids were ahead of the clock: the time of the newest id. */
     private final Map<StreamName, Long> deletedAheadMs = new ConcurrentHashMap<>();
 
     /** See {@link JournalDirectory#deleteStrays}. */
@@ -101,8 +103,9 @@ public final class StreamDirectory implements Streams {
     private final BiFunction<CatalogEntry, StoredLoss, Future<Void>> lossStore;
 
     /**
-     * @param fold folds the acknowledged events of a stream up to its frontier, so that the next owner finds them archived
-     * @param sources what streams can be adopted from
+     * @param fold folds the acknowledged events of a stream up to its frontier, so that the next owner finds them
+     *     archived
+     * @param sources the Redis servers that streams can be adopted from
      * @param autoCreate true if an append to an unknown stream creates the stream
      * @param streamsMax most streams that may exist; those found at the start stay in any case
      * @param streamsPerMinute most streams that may be created in a minute
@@ -137,7 +140,10 @@ public final class StreamDirectory implements Streams {
         count.addAnyway(stream);
     }
 
-    /** Lets the streams of all shards of a process count for the heap together, until the result is run. */
+    /**
+     * Makes the heap limit cover the streams of all shards of the process. Running the result removes this shard from
+     * that sum.
+     */
     public Runnable shareHeap(MemoryPool memory) {
         return count.shareHeap(memory.streams);
     }
@@ -150,7 +156,7 @@ public final class StreamDirectory implements Streams {
 
     // ---- collections
 
-    /** Comes with the shard's first collection. */
+    /** Connects the streams to the shard's collections. Called when the shard gets its first collection. */
     public void copyWith(Copying collections) {
         copying = collections;
     }
@@ -193,7 +199,7 @@ public final class StreamDirectory implements Streams {
 
     // ---- watchers and look-ups
 
-    /** Tells of the record of each young stream, once after the start. The calls come on a worker. */
+    /** Reports the record of each young stream, once after the start. The calls come on a worker. */
     public void watchYoung(Consumer<StreamRecord> watcher) {
         onPlanned = watcher;
     }
@@ -204,7 +210,10 @@ public final class StreamDirectory implements Streams {
                 stream.id(), () -> catalog.revise(stream.entry, record -> record.with(change.apply(record.erasure()))));
     }
 
-    /** Tells of each stream that is created, gets other settings, or ends from now on. The calls come on any thread. */
+    /**
+     * From now on, reports each stream that is created, gets other settings, or is deleted. The calls come on any
+     * thread.
+     */
     public void watch(Consumer<KeeperStream> watcher) {
         watchers.add(watcher);
     }
@@ -215,8 +224,8 @@ public final class StreamDirectory implements Streams {
     }
 
     /**
-     * Tells of all streams that are awake, and from now on of each that is created, wakes, ends, is folded, or gets another record or cut.
-     * The calls come on any thread.
+     * Reports all streams that are awake now. From then on, reports each stream that is created, wakes, is deleted, is
+     * folded, or gets another record or pruning limit. The calls come on any thread.
      */
     public void watchStorage(Consumer<KeeperStream> watcher) {
         storageWatchers.add(watcher);
@@ -293,7 +302,7 @@ public final class StreamDirectory implements Streams {
         return stream != null || others == null ? stream : others.find(name);
     }
 
-    /** The stream of this incarnation; null if it is deleted. */
+    /** The stream of this generation; null if it is deleted. */
     public @Nullable KeeperStream find(StreamId id) {
         KeeperStream stream = find(id.name());
         return stream != null && stream.id().equals(id) ? stream : null;
@@ -358,7 +367,7 @@ public final class StreamDirectory implements Streams {
     @Override
     public Future<LiveStream> findOrCreate(StreamName name, Map<Setting, ?> wanted) {
         KeeperStream there = find(name);
-        // A stream that is being deleted may refuse already, so the caller waits for the outcome.
+        // A stream that is being deleted may refuse appends already, so the caller waits for the deletion's outcome.
         if (there != null && !(autoCreate && there.entry.isEnding())) {
             return Future.succeededFuture(there);
         }
@@ -373,7 +382,10 @@ public final class StreamDirectory implements Streams {
         });
     }
 
-    /** Keeps the name's turn while it waits, so that appends keep their order. */
+    /**
+     * Creates a stream, and retries while Redis is full. The lock of the name is held during the wait, so that appends
+     * keep their order.
+     */
     private Future<LiveStream> createWithRoom(StreamName name, Map<Setting, ?> wanted, long arrivedNs) {
         return create(name, wanted, null)
                 .map(Created::stream)
@@ -436,7 +448,7 @@ public final class StreamDirectory implements Streams {
 
     @Override
     public Future<Created> put(StreamName name, Map<Setting, ?> changed) {
-        // No round may have looked at an idle stream yet, and a longer lifetime would bring it back.
+        // An idle stream may have expired unnoticed. Delete it first, or a longer lifetime would bring it back.
         KeeperStream known = find(name);
         Future<Void> expiry = known != null && known.isIdle() ? lifetimes.expireIfDue(known) : null;
         return expiry == null ? putInTurn(name, changed) : expiry.compose(decided -> putInTurn(name, changed));
@@ -499,7 +511,7 @@ public final class StreamDirectory implements Streams {
         return seen.future();
     }
 
-    /** Finds the source, which may be left out if there is only one. */
+    /** Checks the source that an adoption names, and fills it in if it was left out and there is only one. */
     private Adoption inSource(Adoption adoption) {
         List<String> names = sources.names();
         if (names.isEmpty()) {
@@ -524,7 +536,11 @@ public final class StreamDirectory implements Streams {
         return create(catalog.draft(name, changed, adoption), true);
     }
 
-    /** @param isNew false if the stream may have had events before */
+    /**
+     * Stores a new stream, and adds it to the directory. The caller holds the lock of its name.
+     *
+     * @param isNew false if the stream may have had events before
+     */
     Future<Created> create(CatalogEntry draft, boolean isNew) {
         KeeperStream stream = stream(draft, isNew);
         StreamName name = stream.name();
@@ -568,7 +584,7 @@ public final class StreamDirectory implements Streams {
                         lifetimes.doubted.written(stream);
                     }
                     if (stream.isIdle() || stream.idling().isUnopened()) {
-                        // The rounds must see the new settings.
+                        // Opening wakes the stream, so that periodic jobs see the new settings.
                         var unused = stream.open();
                     }
                     stream.changes.changed();
@@ -594,8 +610,8 @@ public final class StreamDirectory implements Streams {
     }
 
     /**
-     * Folds the events that the old acceptance window has sorted, before a shorter window or none goes on record. Otherwise a start wouldn't
-     * know how far entries stand out of id order.
+     * Folds the events that the old acceptance window has sorted, before a shorter window or none is stored. Otherwise
+     * a start wouldn't know how far Redis's entries are out of id order.
      */
     private Future<Void> foldSorted(KeeperStream stream, StreamSettings settings) {
         StreamSettings before = stream.settings();
@@ -617,7 +633,7 @@ public final class StreamDirectory implements Streams {
             if (stream == null) {
                 return Future.failedFuture(absent(name));
             }
-            // The head of a spread stream goes last.
+            // A spread stream is only marked here, because its head must be deleted after the other members.
             return stream.membership() == null
                     ? remove(stream)
                     : reviseHead(stream, record -> record.in(Membership.State.DELETING))
@@ -631,7 +647,7 @@ public final class StreamDirectory implements Streams {
         return catalog.revise(head.entry, change).andThen(ended -> listed.end(head.name()));
     }
 
-    /** Deletes a stream, in the turn of its name. */
+    /** Deletes a stream, after collections have copied its events. The caller holds the lock of its name. */
     Future<String> remove(KeeperStream stream) {
         Copying collections = copying;
         return collections == null || !collections.isSource(stream)
@@ -641,7 +657,12 @@ public final class StreamDirectory implements Streams {
                         () -> collections.beforeDeletion(stream).compose(copied -> remove(stream, sources::left)));
     }
 
-    /** @param leave ends the adoption, if the stream has one */
+    /**
+     * Deletes a stream, and returns a message about anything that remains in an adopted stream's source; empty if
+     * nothing does.
+     *
+     * @param leave ends the adoption, if the stream has one
+     */
     Future<String> remove(KeeperStream stream, Function<LiveStream, Future<Void>> leave) {
         listed.begin(stream.name());
         return catalog.bury(stream.entry)
@@ -696,7 +717,10 @@ public final class StreamDirectory implements Streams {
         });
     }
 
-    /** The name of a stream's past: {@code orders@20261217T060211.123Z}, with {@code -2} and so on if that is taken. */
+    /**
+     * The new name for the old events of an adopted key that was recreated: {@code orders@20261217T060211.123Z}, with
+     * {@code -2} and so on if that is taken.
+     */
     private StreamName pastName(StreamName name, long nowMs) {
         String time = "@" + PAST.format(Instant.ofEpochMilli(nowMs));
         for (int i = 1; ; i++) {
@@ -711,7 +735,10 @@ public final class StreamDirectory implements Streams {
         }
     }
 
-    /** Returns what the end of an adoption has left in the user's Redis. */
+    /**
+     * Waits for the end of an adoption. Returns a message about anything that remains in the user's Redis; empty if
+     * nothing does.
+     */
     private static Future<String> left(KeeperStream stream, Future<Void> ended) {
         return ended.map("").otherwise(failure -> {
             LOG.warn("{} is deleted; {}", stream.id(), failure.getMessage());
@@ -731,7 +758,10 @@ public final class StreamDirectory implements Streams {
         return released.future();
     }
 
-    /** Remembers ids ahead of the clock, so that a new stream of the same name doesn't give them again. */
+    /**
+     * Remembers a deleted stream's newest id if it is ahead of the clock, so that a new stream of that name doesn't
+     * repeat ids.
+     */
     private void remember(StreamName name, long newestMs) {
         long nowMs = clock.wallMs();
         deletedAheadMs.values().removeIf(ms -> ms < nowMs);

@@ -8,16 +8,21 @@ import io.vertx.core.Future;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
-/** The finish of one stream, and what holds up its expiry. Read by any thread. */
+/** One stream's finish, and the state that delays its expiry. Read by any thread. */
 public final class StreamLife {
     final AppendGate gate = new AppendGate();
 
-    /** Time before which the rounds don't try the expiry again, because it waits for a collection. {@link Lifetimes} writes. */
+    /**
+     * Time before which periodic jobs don't retry the expiry, because a collection must copy events first. {@link
+     * Lifetimes} writes.
+     */
     volatile long expiryHeldMs;
 
     private final KeeperStream stream;
 
-    /** The stripe's keeper writes, once the stream is shown with the finish that its archive has. */
+    /**
+     * The stream's finish; null if it has none. First set from the archive, and then written by the stripe's keeper.
+     */
     private volatile @Nullable Finish finish;
 
     StreamLife(KeeperStream stream) {
@@ -29,17 +34,23 @@ public final class StreamLife {
         return finish;
     }
 
-    /** Notes the stream's last event. Comes before the snapshot that has the event. Null if that is lost. */
+    /** Sets the finish, or null if it is lost. Call it before publishing the snapshot that has the finishing event. */
     public void finished(@Nullable Finish last) {
         finish = last;
     }
 
-    /** True if the record allows for a finish or a lifetime. It does from before the first of them on. */
+    /**
+     * True if the stream may have a finish or a lifetime. The record gets the format that shows this before either is
+     * stored.
+     */
     public boolean mayEnd() {
         return stream.record().storedFormat() >= StoredFormat.LIFETIMES;
     }
 
-    /** Runs an append, so that the stream doesn't expire meanwhile. A stream without a lifetime may get one at any moment. */
+    /**
+     * Runs an append, and keeps the stream from expiring meanwhile. All appends need this, because a stream may get a
+     * lifetime at any moment.
+     */
     <T> Future<T> guarded(CallerContext callers, Supplier<Future<T>> append) {
         stream.idling().touch();
         return gate.pass(callers, append);

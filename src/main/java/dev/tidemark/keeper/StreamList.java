@@ -12,9 +12,12 @@ import java.util.stream.Stream;
 import java.util.stream.StreamSupport;
 import org.jspecify.annotations.Nullable;
 
-/** Walks over the names of a shard's streams that have one prefix. An idle stream neither wakes nor gets an object. */
+/**
+ * Iterates over the names of a shard's streams that have one prefix, in sorted order. Merges awake and young streams,
+ * without waking an idle stream or creating an object for it.
+ */
 final class StreamList extends Spliterators.AbstractSpliterator<String> {
-    /** No stream sorts before this one, but for hidden ones, which aren't listed. */
+    /** The lowest name that is listed. Only hidden streams sort before it. */
     private static final String FIRST_NAME = " ";
 
     private final StreamDirectory directory;
@@ -32,18 +35,19 @@ final class StreamList extends Spliterators.AbstractSpliterator<String> {
         idle = directory.idle;
         young = idle == null ? Collections.emptyIterator() : idle.namesFrom(first);
         nextYoung = young.hasNext() ? young.next() : null;
-        // A stream that moves meanwhile is awake before it leaves the young ones, so those are asked first.
+        // The young streams are read first: a stream that becomes direct meanwhile is awake before it stops being
+        // young.
         nextAwake = directory.awake.ceilingKey(first);
     }
 
-    /** The names above {@code after} in their order. Each is looked for only when it is needed. */
+    /** The names after {@code after} that have one of the prefixes, in sorted order. The stream is lazy. */
     static Stream<String> names(StreamDirectory directory, List<String> prefixes, String after) {
         return widest(prefixes).stream()
                 .flatMap(prefix -> StreamSupport.stream(new StreamList(directory, prefix, after), false))
                 .filter(name -> !name.equals(after));
     }
 
-    /** The prefixes in order, without those whose streams another one has too. */
+    /** The prefixes in sorted order, without those that a shorter one covers. */
     static List<String> widest(List<String> prefixes) {
         List<String> widest = new ArrayList<>();
         for (String prefix : new TreeSet<>(prefixes)) {
@@ -75,13 +79,13 @@ final class StreamList extends Spliterators.AbstractSpliterator<String> {
         }
     }
 
-    /** An idle stream is never a member, so its name is enough. */
+    /** True if the name is listed. An idle stream is never a member of a spread stream, so its record isn't needed. */
     private boolean shows(String name, boolean isYoung) {
         KeeperStream awake = directory.awake.get(name);
         return awake != null ? shows(awake) : isYoung && idle != null && !idle.isBeingCreated(name);
     }
 
-    /** False for the members of a spread stream but its head, which stands for all. */
+    /** True if the stream is listed. Of a spread stream only the head is, and only while the stream is live. */
     static boolean shows(KeeperStream stream) {
         Membership member = stream.membership();
         return member == null || (member.isHead() && member.isLive());

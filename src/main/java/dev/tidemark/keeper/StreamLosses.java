@@ -12,12 +12,17 @@ import io.vertx.core.Future;
 import java.util.function.BiFunction;
 import java.util.stream.IntStream;
 
-/** Compares a stream's losses with its record, for all who must know that a loss outlives the process. Any thread; a stripe's keeper stores. */
+/**
+ * Stores a stream's losses in its record, and checks whether they would survive the process. Any thread may check; a
+ * stripe's keeper stores.
+ */
 public final class StreamLosses {
     private final KeeperStream stream;
     private final BiFunction<CatalogEntry, StoredLoss, Future<Void>> records;
 
-    /** @param records puts a loss into the record; completes on the caller's context */
+    /**
+     * @param records writes a loss to the record; completes on the caller's context
+     */
     StreamLosses(KeeperStream stream, BiFunction<CatalogEntry, StoredLoss, Future<Void>> records) {
         this.stream = stream;
         this.records = records;
@@ -58,7 +63,10 @@ public final class StreamLosses {
                                 .anyMatch(stripe -> stream.published(stripe).isLossOnlyInRedis));
     }
 
-    /** End of the loss that the opening has found, if no event follows that and the archive lacks it; else {@link Position#ZERO}. */
+    /**
+     * The end of the loss that the opening has found, if no event follows the loss and the archive lacks it; otherwise
+     * {@link Position#ZERO}.
+     */
     public Position atEnd() {
         StreamSnapshot now = stream.snapshot();
         return now.endsWithLoss() && now.losses().freeOrdinal() > 0

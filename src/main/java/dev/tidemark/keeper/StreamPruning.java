@@ -3,12 +3,17 @@ package dev.tidemark.keeper;
 import dev.tidemark.event.id.Position;
 import dev.tidemark.stream.ArchiveCut;
 
-/** The limits that a journal or a collection sets to the pruning of its archive. Any thread. */
+/**
+ * The state of one stream's pruning, mainly the limits that a journal or a collection sets for its own archive. Any
+ * thread.
+ */
 public final class StreamPruning {
-    /** A copy that is to be erased, and that a checkpoint must cover first. */
+    /**
+     * For a collection: the position of a copied event that is to be erased, and that a checkpoint must cover first.
+     */
     public volatile Position checkpointWanted = Position.ZERO;
 
-    /** The limit of size that retention has applied since the stream woke; 0 if it hasn't looked. */
+    /** The size limit that retention has applied since the stream woke; 0 if it has applied none. */
     volatile long appliedBytesMax;
 
     private final StreamChanges changes;
@@ -23,7 +28,7 @@ public final class StreamPruning {
         return checkpoint;
     }
 
-    /** Notes the last copy that a kept checkpoint of this collection covers. */
+    /** Records the last copied event that a stored checkpoint of this collection covers. Pruning may go that far. */
     public void checkpointAt(Position through) {
         checkpoint = through;
         changes.stored();
@@ -33,7 +38,7 @@ public final class StreamPruning {
         return cut;
     }
 
-    /** Lets the events of a journal go up to a position. */
+    /** Allows a journal's events to be pruned up to a position. */
     public void cutAt(Position through) {
         cut = new ArchiveCut(ArchiveCut.NONE.limitBytes(), through, through);
         changes.stored();

@@ -7,8 +7,9 @@ import java.util.LinkedHashSet;
 import java.util.Set;
 
 /**
- * Chooses the streams for the rounds of a periodic job: those that have changed, and some of the others in turn. So a round costs as much as
- * there is to do, and what depends on time alone is late only with very many streams. One thread asks for the rounds.
+ * Chooses the streams for each round of a periodic job: all that have changed, and a limited number of the others in
+ * rotation. So a round's cost follows the work to do, and a change that nobody has reported is only handled late. Work
+ * that depends on time alone is late only with very many streams. One thread calls {@link #next}.
  */
 public final class StreamVisits {
     private final Collection<KeeperStream> all;
@@ -19,8 +20,8 @@ public final class StreamVisits {
     private Set<KeeperStream> changed = new LinkedHashSet<>();
 
     /**
-     * @param all a live view, whose iterators bear changes
-     * @param unchangedMax most streams that a round visits without a cause
+     * @param all a live view, whose iterators tolerate concurrent changes
+     * @param unchangedMax most unchanged streams that a round visits
      */
     public StreamVisits(Collection<KeeperStream> all, int unchangedMax) {
         this.all = all;

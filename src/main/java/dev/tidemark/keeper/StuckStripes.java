@@ -6,7 +6,10 @@ import java.util.concurrent.ConcurrentHashMap;
 
 /** The stripes that refuse appends because they can't resume, although Redis is connected. Any thread. */
 public final class StuckStripes {
-    /** Time after which a failure is forgotten. A stripe tries several times a second, unless it was deleted or closed. */
+    /**
+     * Time after which a failure is forgotten. A stuck stripe retries several times a second, so an older failure is
+     * that of a deleted or closed stripe.
+     */
     private static final long FORGOTTEN_NS = 5_000_000_000L;
 
     private final Map<StripeId, Failure> stripes = new ConcurrentHashMap<>();
@@ -21,7 +24,7 @@ public final class StuckStripes {
         stripes.remove(stripe);
     }
 
-    /** Names one of the stripes and its obstacle; empty if there is none. */
+    /** A message that names one stuck stripe and the reason; empty if there is none. */
     String trouble(long nowNs) {
         stripes.values().removeIf(failure -> nowNs - failure.atNs > FORGOTTEN_NS);
         int more = stripes.size() - 1;

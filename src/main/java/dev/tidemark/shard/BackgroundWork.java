@@ -15,18 +15,21 @@ import java.util.function.Supplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Runs the work that a shard does by itself beside the verticles, until the shard stops. One event loop, apart from work that blocks. */
+/**
+ * Runs a shard's periodic and background jobs that have no verticle of their own, until the shard stops. Runs on one
+ * event loop; blocking tasks go to workers.
+ */
 public final class BackgroundWork {
     private static final Logger LOG = LoggerFactory.getLogger(BackgroundWork.class);
-    /** Pause of work that others wait for. */
+    /** Interval of jobs that other work waits for. */
     public static final long OFTEN_MS = 1_000;
 
-    /** Pause of work that only finds rare trouble, or tidies up. */
+    /** Interval of jobs that only detect rare faults, or clean up. */
     public static final long SELDOM_MS = 10_000;
 
     private static final long VOUCH_MS = 5_000;
 
-    /** Longest pause that may be cut short, to share a beat with other work. */
+    /** Jobs with an interval up to this one may run early, so that they share a timer with other jobs. */
     private static final long BEAT_MS_MAX = 1_000;
 
     private static final long END_MS = 5_000;
@@ -34,7 +37,7 @@ public final class BackgroundWork {
     private final Vertx vertx;
     private final BooleanSupplier stopping;
 
-    /** Tasks on workers. Any thread. */
+    /** The tasks that are running on workers. Any thread. */
     private final Set<Future<?>> underWay = ConcurrentHashMap.newKeySet();
 
     BackgroundWork(Vertx vertx, BooleanSupplier stopping) {
@@ -46,7 +49,10 @@ public final class BackgroundWork {
         return stopping.getAsBoolean();
     }
 
-    /** Repeats a write to Redis. A failure is no warning, because each outage of Redis causes one, and is reported elsewhere. */
+    /**
+     * Periodically writes state to Redis that the next owner needs. A failure is logged only at debug level, because
+     * each outage of Redis causes one, and is reported elsewhere.
+     */
     public void forNextOwner(String what, Supplier<Future<Void>> write) {
         every(
                 VOUCH_MS,
@@ -57,7 +63,10 @@ public final class BackgroundWork {
                 }));
     }
 
-    /** Runs a step on a worker for as long as the step says that there is more. A failure comes only after a pause. */
+    /**
+     * Repeats a step on a worker until it returns false, or the shard stops. A failure is returned only after a pause,
+     * so that the caller may retry at once.
+     */
     public Future<?> untilDone(Callable<Boolean> work) {
         Promise<Void> done = Promise.promise();
         untilDone(work, done);
@@ -77,7 +86,7 @@ public final class BackgroundWork {
         });
     }
 
-    /** Does some work now, and again after each pause. Completes after the first time, whether the work succeeded or not. */
+    /** Runs a job now, and again after each pause. Completes after the first run, even if that failed. */
     @CanIgnoreReturnValue
     public Future<Void> every(long pauseMs, String failed, Supplier<Future<?>> work) {
         if (stopping.getAsBoolean()) {
@@ -100,13 +109,16 @@ public final class BackgroundWork {
         return awaited(vertx.executeBlocking(Executors.callable(task), false));
     }
 
-    /** Lets the stop wait for a task. */
+    /** Registers a task, so that {@link #ended} waits for it. */
     public Future<?> awaited(Future<?> run) {
         underWay.add(run);
         return run.onComplete(ended -> underWay.remove(run));
     }
 
-    /** Completes when no task is on a worker any more, or after some seconds. So a stop interrupts none. */
+    /**
+     * Completes when the running tasks have ended, or after some seconds. The stop waits for this, so that it
+     * interrupts no task.
+     */
     public Future<?> ended() {
         return Future.any(Future.join(List.copyOf(underWay)), vertx.timer(END_MS));
     }

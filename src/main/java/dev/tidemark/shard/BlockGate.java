@@ -12,13 +12,14 @@ import org.slf4j.LoggerFactory;
 import org.slf4j.event.Level;
 
 /**
- * Tells whether a shard may write packs and blocks. The first question begins their {@link StoredFormat}. Until that is done, and while an
- * older node keeps it from beginning, events are written one by one. Any thread.
+ * Decides whether a shard may write packs and blocks. The first call begins their {@link StoredFormat}. Until the
+ * format has begun, which an older node can prevent, events are written one by one. So no append waits for the format.
+ * Any thread.
  */
 final class BlockGate {
     private static final Logger LOG = LoggerFactory.getLogger(BlockGate.class);
     private static final long RETRY_MS = 10_000;
-    /** Longest wait of a fold for the first try. */
+    /** Longest time that a fold waits for the first attempt to begin the format. */
     private static final long WAIT_MS = 1_000;
 
     private final Machine machine;
@@ -27,17 +28,19 @@ final class BlockGate {
     private final AtomicBoolean asked = new AtomicBoolean();
     private final CountDownLatch tried = new CountDownLatch(1);
     private volatile boolean open;
-    /** True once a refusal was logged; on the context. */
+    /** True once a refusal was logged. Used only on {@link #context}. */
     private boolean told;
 
-    /** @param context an event loop, because a fold's own thread may be waiting */
+    /**
+     * @param context the event loop on which the format is begun, because a fold's own thread may be waiting for that
+     */
     BlockGate(Machine machine, Context context, FormatGate formats) {
         this.machine = machine;
         this.context = context;
         this.formats = formats;
     }
 
-    /** Never waits. */
+    /** True if blocks may be written now. Never waits. */
     boolean isOpen() {
         if (!open && asked.compareAndSet(false, true)) {
             context.runOnContext(none -> begin());
@@ -45,7 +48,9 @@ final class BlockGate {
         return open;
     }
 
-    /** Waits a little for the first try, so that the first fold of a server has blocks too. */
+    /**
+     * Like {@link #isOpen}, but waits briefly for the first attempt, so that a server's first fold writes blocks too.
+     */
     boolean isOpenSoon() {
         try {
             if (!isOpen() && !machine.await(tried, WAIT_MS)) {

@@ -7,7 +7,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The places where a shard writes blocks of events.
+ * The settings that decide where a shard writes events as blocks: in the archive, and in Redis.
  *
  * @param inArchive {@code archive.blocks}
  * @param pack {@code redis.pack}: {@code auto}, {@code on} or {@code off}
@@ -15,13 +15,13 @@ import org.slf4j.LoggerFactory;
  */
 public record BlockUse(boolean inArchive, String pack, boolean ownRedis) {
     private static final Logger LOG = LoggerFactory.getLogger(BlockUse.class);
-    /** The advice is given once in a process, however many shards it has. */
+    /** True once the advice to turn packs on was logged. A process logs it once, however many shards it has. */
     private static final AtomicBoolean ADVISED = new AtomicBoolean();
 
     /**
-     * Tells the archives and the live log when they may write blocks.
+     * Connects the archives and the live log to the gate, as far as the settings allow blocks.
      *
-     * @param hasBegun true if the data has that format already, so that the first batch needn't ask
+     * @param hasBegun true if the data has that format already. The gate is then opened now, and not by the first batch
      */
     void apply(BlockGate gate, boolean hasBegun, Archive archive, LiveLog liveLog) {
         if (!inArchive) {

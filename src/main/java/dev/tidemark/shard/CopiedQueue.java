@@ -17,10 +17,10 @@ import java.nio.file.Path;
 import java.util.List;
 
 /**
- * The young streams in a tier, for somebody who doesn't own it.
+ * A summary of the young streams in a tier's copy of the shared queue, for a process that doesn't own the tier.
  *
- * @param streams the number of those without a folder
- * @param adopted the records of the adopted ones
+ * @param streams the number of young streams without a folder
+ * @param adopted the records of the young streams that are adopted
  */
 public record CopiedQueue(int streams, List<StreamRecord> adopted) {
     public static final CopiedQueue NONE = new CopiedQueue(0, List.of());

@@ -10,7 +10,10 @@ import java.util.concurrent.Executors;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** The first step of a start: takes the data directory. A standby tries until it has it, which may take months. */
+/**
+ * Locks the data directory, as the first step of a start. A standby retries until it gets the lock, which may take
+ * months.
+ */
 public final class DataLock {
     private static final Logger LOG = LoggerFactory.getLogger(DataLock.class);
     private static final long RETRY_MS = 500;
@@ -19,7 +22,7 @@ public final class DataLock {
     private final Path directory;
     private final boolean standby;
     private final StartSteps steps;
-    /** One promise for all tries, because a chain of futures would grow with each. */
+    /** One promise for all attempts, because a chain of futures would grow with each. */
     private final Promise<DataDirectory> taken = Promise.promise();
 
     private DataLock(Vertx vertx, Path directory, boolean standby, StartSteps steps) {
@@ -29,14 +32,16 @@ public final class DataLock {
         this.steps = steps;
     }
 
-    /** Takes the directory, and notes in {@code steps} how it is given up. */
+    /** Locks the directory, and registers its release in {@code steps}. */
     public static Future<DataDirectory> take(Vertx vertx, Path directory, boolean standby, StartSteps steps) {
         DataLock lock = new DataLock(vertx, directory, standby, steps);
         lock.attempt("");
         return lock.taken.future();
     }
 
-    /** @param logged the refusal that the log has already */
+    /**
+     * @param logged the last refusal that was logged, which isn't logged again
+     */
     private void attempt(String logged) {
         vertx.executeBlocking(() -> DataDirectory.open(directory)).onComplete((data, refusal) -> {
             if (refusal == null) {

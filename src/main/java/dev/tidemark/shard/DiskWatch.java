@@ -22,39 +22,55 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Watches the disks that the server needs: their free room, and whether they can be written. The fold itself asks for room before each
- * slice and stops in time; this class reports that, and warns before. Appends are refused early, while there is still room for the files of
- * our own Redis and of the fold, because Redis would end on a full disk. Shortly before that, {@link #pressure} asks for early
- * trims, and Redis writes its files anew without the trimmed events. {@link #look} blocks and runs on a worker, one at a time. Any
- * thread may call the rest.
+ * Checks the server's disks: their free space, and whether they can be written. The fold itself checks for space before
+ * each slice and stops in time; this class reports that, and warns earlier.
+ *
+ * <p>Appends are refused while there is still space for the files of the fold and of the server's own Redis, because
+ * Redis would exit on a full disk. Shortly before that, {@link #pressure} asks for early trims, and Redis rewrites its
+ * files without the trimmed events.
+ *
+ * <p>{@link #look} runs one check. It blocks, and runs on one worker at a time. Any thread may call the other methods.
  */
 public final class DiskWatch {
     private static final Logger LOG = LoggerFactory.getLogger(DiskWatch.class);
     private static final Pattern NETWORK_TYPES = Pattern.compile("nfs\\d?|cifs|smb.*|fuse\\.sshfs");
 
-    /** Free bytes that the fold needs for a large slice, or for writing its file anew. */
+    /** Free bytes that the fold needs for a large slice, or to rewrite its file. */
     private static final long FOLD_BYTES_MIN = DiskReserve.GROWTH_BYTES + 2 * Limits.SLICE_BYTES_MAX;
     /** Free bytes below which there is a warning. */
     private static final long WARN_BYTES = 4 * FOLD_BYTES_MIN;
-    /** Free bytes for appends between two looks. */
+    /** Free bytes that are kept for the appends between two checks. */
     private static final long APPEND_BYTES_MIN = 16 << 20;
-    /** Free bytes that must come on top of the needed ones before appends go on. Otherwise appends would stop and go on with every look. */
+    /**
+     * Free bytes beyond the needed ones at which refused appends are accepted again. Without this margin, the state
+     * could flip at every check.
+     */
     private static final long RELIEF_BYTES = 16 << 20;
-    /** Number of times that an event is written: to Redis's file, to the archive, and again when Redis writes its file anew. */
+    /**
+     * Number of times that an event is written: to Redis's file, to the archive, and again when Redis rewrites its
+     * file.
+     */
     private static final int COPIES = 3;
 
     /**
-     * Number of looks between two attempts to make Redis's files smaller while appends are refused. The first look makes the first attempt.
+     * Number of checks between two attempts to shrink Redis's files while appends are refused. The first check makes
+     * the first attempt.
      */
     private static final int SHRINK_LOOKS = 600;
-    /** The same if Redis has let go of {@link #SHRINK_BYTES} that its files still hold. */
+    /**
+     * Number of checks between two attempts to shrink Redis's files, if Redis has freed {@link #SHRINK_BYTES} that its
+     * files still hold.
+     */
     private static final int SHRINK_LOOKS_MIN = 3;
 
     private static final long SHRINK_BYTES = 4 << 20;
 
-    /** Free bytes on top of the needed ones below which early trims begin. A quarter of Redis's files is added, which take time to write. */
+    /**
+     * Early trims begin when fewer bytes than this are free beyond the needed ones. A quarter of the size of Redis's
+     * files is added, because their rewrite takes time.
+     */
     private static final long SHORT_BYTES = 2 * RELIEF_BYTES;
-    /** Number of looks without early trims, after which new ones are logged again. */
+    /** Number of checks without early trims after which new ones are logged again. */
     private static final int CALM_LOOKS = 600;
 
     private static final String REMEDY = "enlarge the disk, remove other files from it, or delete streams"
@@ -70,23 +86,26 @@ public final class DiskWatch {
     private final BiConsumer<Long, String> room;
     private final Disks disks;
 
-    /** Result of the last look. */
+    /** Result of the last check. */
     private volatile State state = new State(Status.OK, "");
 
-    /** Free bytes on the disk of the archives at the last look. */
+    /** Free bytes on the disk of the archives at the last check. */
     private volatile long archiveFreeBytes;
 
-    /** Free bytes on that disk with which appends and folds go on. */
+    /** Free bytes that appends and folds need on the disk of the archives. */
     private volatile long archiveNeededBytes = FOLD_BYTES_MIN + RELIEF_BYTES;
 
     private volatile DiskPressure pressure = DiskPressure.NONE;
 
-    /** The kind of the file systems, which is found out at the first look. */
+    /** A warning if a directory is on a network file system, and otherwise OK. Null before the first check. */
     private @Nullable State place;
 
     private long archiveTotalBytes;
     private boolean refusing;
-    /** Number of looks since the last attempt to make Redis's files smaller, and Redis's memory at that time. */
+    /**
+     * Number of checks since the last attempt to shrink Redis's files. {@link #shrunkBytes} is Redis's memory at that
+     * attempt.
+     */
     private int shrunkLooks = SHRINK_LOOKS;
 
     private long shrunkBytes;
@@ -99,10 +118,11 @@ public final class DiskWatch {
         }
     }
 
-    /** Size of a disk, and what the server may still write to it. */
+    /** The size of a disk, and the bytes that the server may still write to it. */
     public record Space(long freeBytes, long totalBytes) {
         /**
-         * Measures the disk that a directory is on. {@code FileStore} would look for its mount point, and finds none in a changed root.
+         * Measures the disk that a directory is on. Avoids {@code FileStore}, which looks for the mount point, and
+         * finds none in a chroot.
          *
          * @throws NoSuchFileException if there is no such directory
          */
@@ -120,7 +140,7 @@ public final class DiskWatch {
     public interface Disks {
         public Space of(Path directory) throws IOException;
 
-        /** The type of a directory's file system, such as {@code ext4}; empty if the system doesn't tell. */
+        /** The type of a directory's file system, such as {@code ext4}; empty if the system doesn't report it. */
         default String type(Path directory) {
             try {
                 return Files.getFileStore(directory).type();
@@ -131,13 +151,14 @@ public final class DiskWatch {
     }
 
     /**
-     * Begins without a look.
+     * Doesn't check the disks yet.
      *
      * @param archive root of the archives, perhaps on another disk than {@code data}
-     * @param redis files of our own Redis; null if Redis runs elsewhere. Then a full disk stops only the fold, and Redis's memory bounds
-     *     the events that wait for the fold
-     * @param redisBytes gives the memory that Redis uses; 0 if that isn't known
-     * @param room takes the bytes that appends may add until the next look, and an explanation for clients whose appends are refused
+     * @param redis files of the server's own Redis; null if Redis runs elsewhere. Then a full disk stops only the fold,
+     *     and Redis's memory bounds the events that wait for the fold
+     * @param redisBytes returns the memory that Redis uses; 0 if that isn't known
+     * @param room receives the bytes that appends may add until the next check, and an explanation for clients whose
+     *     appends are refused
      */
     public DiskWatch(
             Path data,
@@ -156,7 +177,7 @@ public final class DiskWatch {
         this.disks = disks;
     }
 
-    /** The state to report: a lack of room first, then files that are missing or damaged. */
+    /** The state for health. A failing disk takes precedence over files that are missing or damaged. */
     public State state() {
         State room = state;
         if (room.status() == Status.FAILING || troubles.isEmpty()) {
@@ -171,13 +192,16 @@ public final class DiskWatch {
                         + (room.detail().isEmpty() ? "" : "; " + room.detail()));
     }
 
-    /** The reason why nothing could be folded at the last look; empty if there was none. */
+    /** The reason why folds or appends were stopped at the last check; empty if they weren't. */
     public String failure() {
         State last = state;
         return last.status() == Status.FAILING ? last.detail() : "";
     }
 
-    /** The need for early trims at the last look. There is none for an external Redis, whose files aren't on our disk. */
+    /**
+     * The need for early trims at the last check. There is none for an external Redis, whose files aren't on the
+     * server's disk.
+     */
     public DiskPressure pressure() {
         return pressure;
     }
@@ -187,12 +211,15 @@ public final class DiskWatch {
         return archiveFreeBytes;
     }
 
-    /** Free bytes on the disk of the archives beyond those that appends and folds need; negative if some are lacking. Blocks. */
+    /**
+     * Free bytes on the disk of the archives beyond those that appends and folds need; negative if there are too few.
+     * Blocks.
+     */
     public long spareBytes() throws IOException {
         return disks.of(archive).freeBytes() - archiveNeededBytes;
     }
 
-    /** Measures the room on the disks. */
+    /** Checks the disks once. */
     public void look() {
         if (place == null) {
             place = place(data).worse(place(archive));
@@ -221,7 +248,10 @@ public final class DiskWatch {
         }
     }
 
-    /** Decides whether appends may go on, and tells the keepers. If the free room can't be found out, appends go on and Redis decides. */
+    /**
+     * Decides whether appends may continue, and reports that to the keepers. If the free space can't be measured,
+     * appends continue and Redis decides.
+     */
     private State appends(AppendOnlyFile file) {
         try {
             Space space = disks.of(file.directory());
@@ -229,7 +259,7 @@ public final class DiskWatch {
             long rewriteBytes = file.rewriteBytes();
             long needed = FOLD_BYTES_MIN + APPEND_BYTES_MIN + rewriteBytes;
             refusing = free < (refusing ? needed + RELIEF_BYTES : needed);
-            // Two disks of one size pass for the same one, which only brings compactions forward.
+            // Disks of equal size are treated as the same disk. A mistake only makes compactions run earlier.
             archiveNeededBytes = (space.totalBytes() == archiveTotalBytes ? needed : FOLD_BYTES_MIN) + RELIEF_BYTES;
             press(file, free, free - needed, rewriteBytes);
             shrinkIfDue(file, free, rewriteBytes);
@@ -256,7 +286,7 @@ public final class DiskWatch {
                         + " archived, and with tier.required uploaded. If this lasts, " + REMEDY;
     }
 
-    /** Asks for early trims while room is short, unless Redis's files are too small to matter. */
+    /** Asks for early trims while space is short, unless Redis's files are too small to matter. */
     private void press(AppendOnlyFile file, long freeBytes, long spareBytes, long rewriteBytes) {
         if (rewriteBytes < SHRINK_BYTES || spareBytes >= SHORT_BYTES + rewriteBytes / 4) {
             pressure = DiskPressure.NONE;
@@ -275,7 +305,10 @@ public final class DiskWatch {
         pressure = refusing ? DiskPressure.REFUSING : DiskPressure.SHORT;
     }
 
-    /** Deleted and trimmed events stay in Redis's files until these are written anew. The new file is no larger than Redis's memory. */
+    /**
+     * Asks Redis to rewrite its files if that is due, and the new file fits. Deleted and trimmed events stay in these
+     * files until a rewrite. The new file is no larger than Redis's memory.
+     */
     private void shrinkIfDue(AppendOnlyFile file, long freeBytes, long rewriteBytes) {
         boolean isWanted = refusing || pressure != DiskPressure.NONE;
         shrunkLooks = isWanted ? Math.min(SHRINK_LOOKS, shrunkLooks + 1) : SHRINK_LOOKS;
@@ -283,8 +316,8 @@ public final class DiskWatch {
         long heldBytes = usedBytes == 0 ? rewriteBytes : usedBytes;
         boolean holdsLess = heldBytes + SHRINK_BYTES <= Math.max(shrunkBytes, rewriteBytes);
         boolean halves = heldBytes + Math.max(heldBytes, SHRINK_BYTES) <= rewriteBytes;
-        // A small file that replaces a large one may use the room that is kept for deletions, because it gives back
-        // more.
+        // A small file that replaces a large one may use the space that is kept for deletions, because it frees more
+        // than it takes.
         long keptBytes = halves
                 ? Math.min(DiskReserve.GROWTH_BYTES, DiskReserve.COMPACTION_BYTES + heldBytes)
                 : DiskReserve.GROWTH_BYTES;

@@ -10,9 +10,12 @@ import io.vertx.core.Vertx;
 import java.io.IOException;
 import java.util.concurrent.Executors;
 
-/** A gate that marks some places with each newer format, once in a process. */
+/**
+ * Begins stored formats: writes a format's marker before data of that format is written. Each process writes a marker
+ * only once.
+ */
 public final class FormatMarks implements FormatGate {
-    /** Blocks; called by one thread at a time. */
+    /** The locations that get the markers. A call blocks, and only one runs at a time. */
     public interface Places {
         /** @throws Problem if the format can't begin yet */
         void mark(int format) throws IOException;

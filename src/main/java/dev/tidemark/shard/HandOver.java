@@ -3,8 +3,8 @@ package dev.tidemark.shard;
 import io.vertx.core.Future;
 
 /**
- * The steps by which a cluster's shard leaves its streams to the next owner, and their order. A new step is a method of {@link Ports}, a call
- * here, and its work in {@link Shard}. On the shard's context.
+ * The order of the steps by which a cluster's shard passes its streams to the next owner. A new step needs a method in
+ * {@link Ports}, a call here, and an implementation in {@link Shard}. Runs on the shard's context.
  */
 public final class HandOver {
     static final long QUIET_LOOK_MS = 10;
@@ -13,12 +13,12 @@ public final class HandOver {
     /** Longest time for which a leaving shard uploads events that Redis has lost. */
     private static final long RESCUE_MS = 3_000;
 
-    /** The parts of a running shard. */
+    /** The operations of a running shard that a hand-over needs. */
     public interface Ports {
-        /** True if Redis has lost our claim, and all that we have written since. */
+        /** True if Redis has lost this owner's claim, and everything that the owner has written since. */
         boolean isUndone();
 
-        /** True if there are events that only this shard may have. */
+        /** True if there are events that only this owner may have, and that must be uploaded before it stops. */
         boolean hasUrgent();
 
         /** True if a stream may end with a loss that its record lacks. */
@@ -27,23 +27,32 @@ public final class HandOver {
         /** Makes the events in acceptance windows final, so that they can be folded. */
         void endWindows();
 
-        /** Names the awake streams again in a Redis that has lost everything. Otherwise the next owner announces a gap in idle ones too. */
+        /**
+         * Registers the awake streams again in a Redis that has lost everything. Otherwise the next owner would report
+         * a gap in the idle streams too.
+         */
         Future<Void> repairRegistry();
 
         Future<?> foldOpenStreams();
 
-        /** Uploads all folded events. Fails if the tier doesn't answer. */
+        /** Uploads all folded events. Fails if the tier is unreachable. */
         Future<Void> upload();
 
-        /** Stops the keepers that have answered every append. True if these were all keepers. Fails if the others never will. */
+        /**
+         * Stops each keeper whose appends all have their responses. True if all keepers have stopped. Fails if the
+         * remaining appends will never get a response.
+         */
         Future<Boolean> stopKeepersIfQuiet();
 
         void endFoldsAndUploads();
 
-        /** Writes to Redis that the shard stopped in order, and where its ids and frontiers stand. */
+        /** Writes to Redis that the shard stopped cleanly, with the state of its ids and frontiers. */
         Future<Void> leaveNote();
 
-        /** Writes the same to the tier, if the tier has every event. For a Redis that has lost our claim. Never fails. */
+        /**
+         * Writes the marker of a clean stop to the tier, if the tier has every event. Replaces {@link #leaveNote} if
+         * Redis has lost this owner's claim. Never fails.
+         */
         Future<?> leaveMark();
 
         Future<?> closeLiveLog();
@@ -53,7 +62,7 @@ public final class HandOver {
 
         Future<?> pause(long ms);
 
-        /** The result of a step, or a failure after that time. The step goes on. */
+        /** The result of a step, or a failure after {@code ms}. The step isn't cancelled. */
         Future<Void> within(long ms, Future<Void> step);
     }
 
@@ -63,7 +72,7 @@ public final class HandOver {
         this.shard = shard;
     }
 
-    /** Folds and uploads the streams that are in use. Appends go on meanwhile. */
+    /** Folds and uploads the streams that are in use. Appends continue meanwhile. */
     public Future<Void> flush() {
         return shard.repairRegistry().transform(tried -> foldAndUpload());
     }
@@ -72,14 +81,18 @@ public final class HandOver {
         return shard.foldOpenStreams().transform(folded -> shard.upload());
     }
 
-    /** @param inOrder false if another node has the streams already */
+    /**
+     * Gives up the shard's streams.
+     *
+     * @param inOrder false if another node has the streams already
+     */
     public Future<Void> leave(boolean inOrder) {
         return inOrder ? release() : abandon();
     }
 
     /**
-     * Leaves Redis to the next owner, once every append is answered. Events that Redis has lost are uploaded first. If that isn't possible,
-     * this call fails, and the stripe's fence tells the next owner of the loss.
+     * Leaves Redis to the next owner, once every append has its response. Events that Redis has lost are uploaded
+     * first. If that isn't possible, this call fails, and the stripe's fence shows the loss to the next owner.
      */
     public Future<Void> release() {
         return (shard.hasUrgent() ? rescue() : Future.<Void>succeededFuture()).transform(tried -> releaseWhenQuiet());
@@ -102,12 +115,18 @@ public final class HandOver {
         });
     }
 
-    /** Without this, the next owner goes on at the end of our reservation, as after a kill. */
+    /**
+     * Records the clean stop in Redis, unless a loss isn't stored yet. Without that record, the next owner continues at
+     * the end of the id reservation, as after a kill.
+     */
     private Future<Void> tellNextOwner() {
         return shard.hasUnstoredLoss() ? Future.succeededFuture() : shard.within(CONFIRM_MS, shard.leaveNote());
     }
 
-    /** Uploads all events if Redis has lost our claim. Nobody else has them, and the next owner doesn't read this disk. */
+    /**
+     * Uploads all events if Redis has lost this owner's claim. No other node has them, and the next owner doesn't read
+     * this disk.
+     */
     public Future<Void> abandon() {
         if (!shard.isUndone()) {
             return Future.succeededFuture();

@@ -3,16 +3,20 @@ package dev.tidemark.shard;
 import io.vertx.core.Future;
 
 /**
- * The stop of a cluster's shard that no other node takes. As on a single server, everything goes to the tier, and a mark there says so. The
- * next start then needs nothing of this Redis. An interim owner can save nothing. On the shard's context.
+ * The stop of a cluster's shard that no other node takes over. As on a single server, all events are uploaded, and a
+ * marker in the tier records that. The next start then needs nothing from this Redis. An interim owner can save
+ * nothing. Runs on the shard's context.
  */
 public interface LastOwner {
-    /** Folds and uploads the rest, and names the streams that are left. The shard's stop leaves the mark. */
+    /**
+     * Folds and uploads the remaining events, and reports the streams for which that fails. The shard's stop writes the
+     * marker afterwards.
+     */
     default Future<?> save(long timeoutMs) {
         return Future.succeededFuture();
     }
 
-    /** True if the stop has left its mark in the tier. */
+    /** True if the stop has written its marker to the tier. */
     default boolean hasLeftMark() {
         return false;
     }

@@ -17,8 +17,9 @@ import java.util.Random;
 import java.util.concurrent.CountDownLatch;
 
 /**
- * Everything that a shard takes from outside. Servers and nodes have a {@link RealMachine}. The simulation has another machine, and the same
- * shard. So a shard starts no thread, and asks nobody else for the time or for random numbers. Any thread.
+ * A shard's environment: threads, clock, randomness, disk, Redis and object store. Servers and nodes use a {@link
+ * RealMachine}. The simulation runs the same shard on a simulated one. So a shard must start no thread, and take time
+ * and random numbers only from here. Any thread.
  */
 public interface Machine {
     /** Event loops, workers and timers. */
@@ -38,15 +39,21 @@ public interface Machine {
 
     int cores();
 
-    /** Most streams that a round of a periodic job visits although they haven't changed. */
+    /** Most unchanged streams that a round of a periodic job visits. */
     int visitsMax();
 
-    /** Most sources that wait for a collection by name. Further ones are found by a walk. */
+    /**
+     * Most streams with uncopied events that a collection remembers by name. Further ones are found by a walk over the
+     * streams.
+     */
     default int waitingSourcesMax() {
         return (int) Math.min(100_000, heapBytes() >> 14);
     }
 
-    /** Number of streams, of all shards together, from which {@code archive.young_bytes: auto} begins the shared queue. */
+    /**
+     * Number of streams, in all shards together, at which {@code archive.young_bytes: auto} starts to use the shared
+     * queue.
+     */
     int fleetStreams();
 
     /** The sizes of subscribers' batches, and how far subscribers may lag. */
@@ -57,7 +64,9 @@ public interface Machine {
     /** The disk of the archives. */
     Disk disk();
 
-    /** The archives in a directory on that disk. They keep files open until their end, or that of the process. */
+    /**
+     * The archives in a directory on {@link #disk}. They keep files open until they are closed, or the process ends.
+     */
     Archive archive(Path root, Limits limits);
 
     /** A live log that isn't open yet. */
@@ -66,6 +75,6 @@ public interface Machine {
     /** An object store. No request is sent yet. */
     ObjectStore store(StoreUrl url);
 
-    /** Blocks until another thread has opened the latch, for {@code msMax} at most. True if the latch is open. */
+    /** Blocks until another thread has opened the latch, for at most {@code msMax}. True if the latch is open. */
     boolean await(CountDownLatch latch, long msMax) throws InterruptedException;
 }

@@ -11,7 +11,10 @@ public final class ReadPools {
 
     private ReadPools() {}
 
-    /** Opens all pools, for a node to keep them while it has no shard. A pool that closes drops its queue, and those reads would never free their memory. */
+    /**
+     * Opens all pools. A node holds the result, so that the pools stay open while it has no shard. A pool that closes
+     * drops its queued reads, which would never free their memory.
+     */
     public static List<Workers> open(Machine machine) {
         Vertx vertx = machine.vertx();
         return List.of(reads(vertx), searches(machine), TierSync.readWorkers(vertx));
@@ -21,7 +24,7 @@ public final class ReadPools {
         return Workers.of(vertx.createSharedWorkerExecutor("tidemark-read", READ_WORKERS));
     }
 
-    /** Searches may take half of the cores. */
+    /** The workers for searches, which may use half of the cores. */
     static Workers searches(Machine machine) {
         return Workers.of(
                 machine.vertx().createSharedWorkerExecutor("tidemark-search", Math.max(1, machine.cores() / 2)));

@@ -22,7 +22,7 @@ import java.util.concurrent.TimeUnit;
 
 /** The machine that this process runs on. */
 public record RealMachine(Vertx vertx, Clock clock, MemoryPool memory) implements Machine {
-    /** The limits of files and heap are those of the process. */
+    /** Limits the open archives of all shards together, because file handles and heap belong to the process. */
     private static final OpenArchives OPEN = OpenArchives.ofProcess();
 
     @Override

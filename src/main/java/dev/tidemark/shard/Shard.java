@@ -83,11 +83,12 @@ import java.util.function.Consumer;
 import java.util.stream.Stream;
 
 /**
- * Owns a set of streams. A single server runs one shard, and a node of a cluster several. The constructor builds each part from those
- * above it, and {@link #start} starts them. Each step notes in {@link StartSteps} how it is undone, and that is the shard's stop.
+ * Owns a set of streams, and wires the parts that serve them. A single server runs one shard, and a node of a cluster
+ * several. The constructor builds each part from the earlier ones, and {@link #start} starts them. Each step registers
+ * in {@link StartSteps} how it is undone, and the shard stops by undoing the steps.
  *
- * <p>Servers, nodes and the simulation all start this class. They differ in the {@link Machine}, and in the {@link ShardState}, which chooses
- * the {@link Storage}.
+ * <p>Servers, nodes and the simulation all start this class. They differ in the {@link Machine}, and in the {@link
+ * ShardState}, which chooses the {@link Storage}.
  */
 public final class Shard {
     /** The interfaces through which the nodes of a cluster call a shard; see {@link #serve}. */
@@ -110,7 +111,7 @@ public final class Shard {
     private final DiskWatch disk;
     private final BackgroundWork work;
     private final Storage storage;
-    /** True if Redis may have lost something without showing that to the next owner. */
+    /** True if Redis may have lost events, and nothing in Redis would show that to the next owner. */
     private volatile boolean mayHideLoss;
 
     private final AdoptedSources sources;
@@ -128,7 +129,8 @@ public final class Shard {
     private final Aging aging;
 
     /**
-     * Starts the streams that a state has. The shard then answers requests, and {@link #beginWork} starts what it does by itself.
+     * Starts a shard with the streams of {@code state}. The shard then serves requests; {@link #beginWork} starts its
+     * background work.
      */
     public static Future<Shard> start(Machine machine, ShardOptions options, ShardState state, StartSteps steps) {
         AtomicLong fileBytes = new AtomicLong();
@@ -255,7 +257,10 @@ public final class Shard {
         return stream == null ? FileBounds.DAILY : FileBounds.of(options.fileBytes(), id, stream.settings());
     }
 
-    /** Files also go with erased events, and when they only leave the disk for the tier. */
+    /**
+     * Logs events that retention has pruned. Files are also removed because their events are erased, or because they
+     * move to the tier; those aren't meant here.
+     */
     private void pruned(StreamId id, Position through, long events) {
         KeeperStream stream = streams.find(id);
         if (stream != null
@@ -373,7 +378,10 @@ public final class Shard {
                 .map(this);
     }
 
-    /** Begins the work that no client asks for: audits, uploads, the ends of streams, and the folds of what a killed process has left. */
+    /**
+     * Starts the background work: audits, uploads, finishes and expiries, and the folds of events that a killed process
+     * has left in Redis.
+     */
     public void beginWork() {
         work.every(BackgroundWork.OFTEN_MS, "the time of retention can't be noted", () -> {
             ids.retentionClock.beat();
@@ -420,18 +428,18 @@ public final class Shard {
         groups.stop();
     }
 
-    /** Lets collections append nothing more. Comes before the last folds. */
+    /** Stops the appends of collections. Call it before the last folds. */
     public void endCopying() {
         collections.stop();
     }
 
-    /** Uploads nothing more, because the next owner does that. */
+    /** Stops the uploads, because the next owner continues them. */
     public void endUploads() {
         storage.endUploads();
     }
 
     /**
-     * Folds everything and copies it to the tier, for a stop after which no other owner goes on. No more appends may come.
+     * Folds everything and copies it to the tier, for a stop without a next owner. No append may follow.
      *
      * @param timeoutMs longest time for the folds and uploads
      */
@@ -440,7 +448,10 @@ public final class Shard {
         return sources.stop().transform(stopped -> storage.foldRest(timeoutMs));
     }
 
-    /** Comes before a hand-over in order; see {@link Storage#beforeHandOver}. If Redis has lost data, only the fence of each stripe tells the next owner. */
+    /**
+     * Prepares an orderly hand-over; see {@link Storage#beforeHandOver}. Also waits until all stripes have reconnected,
+     * because only their fences show the next owner that Redis lost data.
+     */
     public Future<Void> beforeHandOver() {
         return Future.join(storage.beforeHandOver(), resumed(HandOver.CONFIRM_MS))
                 .onFailure(failure -> mayHideLoss = true)
@@ -460,22 +471,25 @@ public final class Shard {
                 : vertx.timer(HandOver.QUIET_LOOK_MS).compose(later -> resumed(withinMs - HandOver.QUIET_LOOK_MS));
     }
 
-    /** The steps for a stop after which another owner goes on. */
+    /** The steps for a stop after which another owner continues. */
     public HandOver handOver() {
         return new HandOver(new Leaving());
     }
 
-    /** The steps for the stop of a cluster's shard that no other node takes. */
+    /** The steps for the stop of a cluster's shard that no other node takes over. */
     public LastOwner lastOwner() {
         return storage;
     }
 
-    /** True if Redis has gone back to before this interim owner, which can upload nothing, and may have no claim in the tier. Any thread. */
+    /**
+     * True if this is an interim owner, and Redis has gone back to a state from before its start. Such an owner can
+     * upload nothing, and may have no claim in the tier. Any thread.
+     */
     public boolean isForgotten() {
         return found.tierOwner() == null && liveLog.isUndone();
     }
 
-    /** True if a cluster's shard has lost its prefix or its tier for good. Any thread. */
+    /** True if a cluster's shard has permanently lost its Redis prefix or its tier. Any thread. */
     public boolean isFenced() {
         TierOwner owner = found.tierOwner();
         return owner == null ? liveLog.isFenced() : Succession.isFenced(liveLog.isFenced(), owner);
@@ -483,7 +497,7 @@ public final class Shard {
 
     // ---- for the process
 
-    /** The parts that answer requests. */
+    /** The parts that serve requests. */
     public Backend backend(Health health) {
         return backend(health, streams, keepers);
     }
@@ -527,11 +541,11 @@ public final class Shard {
                         () -> Future.failedFuture(Problem.unavailable(Problem.Stored.NO, "the tier can't be reached")));
     }
 
-    /** The parts of a cluster's shard that answer requests, and an implementation of each of {@link #CALLS}. */
+    /** The parts of a cluster's shard that serve requests, and an implementation of each of {@link #CALLS}. */
     public record InCluster(Backend backend, Map<Class<?>, Object> calls) {}
 
     /**
-     * Takes the place of {@link #backend} in a cluster. Called once.
+     * Wires the shard into a cluster, whose nodes call this instead of {@link #backend}. Called once.
      *
      * @param ofNode reads the streams of all shards
      */
@@ -573,7 +587,7 @@ public final class Shard {
                         new LocalArchives(streams, reads, storage::sizes, cluster, steps::areStopping)));
     }
 
-    /** Empty unless this owner serves from Redis alone. */
+    /** The wait for the archives, if this is an interim owner; otherwise empty. */
     public Optional<TierWait> interim() {
         return storage.tierWait();
     }
@@ -636,7 +650,7 @@ public final class Shard {
                         keepers.counters.redisWaits.sum()));
     }
 
-    /** Does the steps of a {@link HandOver}, and decides nothing. */
+    /** Implements the steps of a {@link HandOver}, which decides their order. */
     private final class Leaving implements HandOver.Ports {
         @Override
         public boolean isUndone() {

@@ -24,10 +24,10 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The parts of a running shard that count something, for health checks and metrics. Those only read them.
+ * The parts of a running shard that health checks and metrics read. They must not be changed through this record.
  *
  * @param tier null if there is none
- * @param interim gives a warning if the shard is served from Redis alone; else an empty text
+ * @param interim returns a warning if the shard is served from Redis alone; otherwise an empty text
  */
 public record ShardFigures(
         StreamDirectory streams,

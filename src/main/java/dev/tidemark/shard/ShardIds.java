@@ -31,39 +31,49 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** The reservation of a shard's ids: begins where the previous owner's may have ended, and tells the next owner where it ends. Any thread. */
+/**
+ * Recovers and stores a shard's {@link IdReservation}. At the start, it finds out how far the previous owner's ids may
+ * reach, and whether events may be lost. Afterwards it stores each reservation where the next owner finds it. Any
+ * thread.
+ */
 public final class ShardIds {
     private static final Logger LOG = LoggerFactory.getLogger(ShardIds.class);
 
-    /** The way of a reservation to the next owner. */
+    /** Passes reservations to the next owner. Single servers and clusters do that differently. */
     public interface Store {
         /** The run id of the Redis whose loss would take acknowledged events, if no replica has them. */
         Future<String> redisRunId();
 
-        /** Makes the reservation that was just written to the data directory known to the next owner. */
+        /** Makes the reservation that was just written to the data directory available to the next owner. */
         Future<Void> keepReservation(AcknowledgedFile acknowledged);
 
-        /** Empty unless this is a single server with an external Redis. */
+        /**
+         * The markers that reveal an older Redis or data directory. Empty unless this is a single server with an
+         * external Redis.
+         */
         default Optional<ProgressMarks> marks() {
             return Optional.empty();
         }
 
-        /** Records a deletion for later starts of a single server, whose tombstones soon go. Never fails. */
+        /** Records a deletion for later starts of a single server, whose tombstones are soon removed. Never fails. */
         default Future<Void> keepDeletion(StreamId stream) {
             return Future.succeededFuture();
         }
 
-        /** Writes the last reservation to the Redis of a cluster's shard, unless a missing one must go on showing that Redis has lost everything. */
+        /**
+         * Writes the last reservation to the Redis of a cluster's shard. Doesn't replace a missing reservation that is
+         * still needed as the sign that Redis has lost everything.
+         */
         default Future<Void> tellRedis(String reservation) {
             return Future.succeededFuture();
         }
 
-        /** Lets the next reservation replace a lost one. */
+        /** Allows the next reservation to replace one that Redis has lost. */
         default void allowNewReservation() {}
 
         /**
-         * Shuts out the late uploads of earlier owners. Each start does that, because any opening of a stripe may find that Redis has lost
-         * their events. Comes before any reservation.
+         * Shuts out the late uploads of earlier owners. Each start does that, because any opening of a stripe may find
+         * that Redis has lost their events. Called before the first reservation.
          *
          * @param suspectsLoss true if Redis may have lost whole streams too
          */
@@ -77,13 +87,13 @@ public final class ShardIds {
         }
 
         /**
-         * Called once the shard serves.
+         * Starts the store's background work, once the shard serves.
          *
          * @param isCutOff true while a stripe hasn't been fenced since its connection broke
          */
         default void beginWork(BackgroundWork work, IdReservation ids, BooleanSupplier isCutOff) {}
 
-        /** The ids and frontiers for the owner that follows a stop in order. */
+        /** The state of ids and frontiers that a clean stop stores for the next owner. */
         IdReservation.Stop stop(IdReservation ids, Collection<KeeperStream> streams);
     }
 
@@ -103,10 +113,10 @@ public final class ShardIds {
 
     public final IdReservation ids;
 
-    /** The shard's clock. Its time of the last run goes with the reservation. */
+    /** The shard's clock. It knows when the shard last ran, because that time is stored with the reservation. */
     public final RetentionClock retentionClock;
 
-    /** Gathers the evidence of what the previous owner left. Blocks. */
+    /** Gathers the evidence of how the previous owner ended, and builds the reservation from it. Blocks. */
     ShardIds(Machine machine, Found found, Store store, ShardOptions options, StartSteps steps) {
         boolean hasTier = options.tier() != null;
         vertx = machine.vertx();
@@ -161,7 +171,10 @@ public final class ShardIds {
                 found.live().liveLog().isAlone());
     }
 
-    /** An older version, a restore and a lost Redis leave no time of the last run. The newest other time stands in for it. */
+    /**
+     * The time at which the shard last ran. None is stored after an older version, a restore or a loss of Redis; the
+     * newest other known time is used then.
+     */
     private long lastRunMs(ReservationFile.@Nullable Reservation last) {
         if (file.lastRunMs() != 0) {
             return file.lastRunMs();
@@ -172,7 +185,10 @@ public final class ShardIds {
                 .reduce(Math.max(reservedMs, archived.ms()), Math::max);
     }
 
-    /** Keeps the time of the last run fresh while no ids are needed. Doesn't block. */
+    /**
+     * Rewrites the reservation if its time of the last run is outdated, as happens while no ids are assigned. Doesn't
+     * block.
+     */
     void noteRun() {
         long believedMs = retentionClock.believedMs();
         if (believedMs != 0 && Math.abs(believedMs - file.lastRunMs()) > RetentionClock.STORED_EVERY_MS) {
@@ -180,37 +196,51 @@ public final class ShardIds {
         }
     }
 
-    /** Names the id by which a reader can tell the gaps of this start from all others. */
+    /**
+     * A sentence for the log with the id at which this start's gaps end. A reader can recognize these gaps by that id.
+     */
     private String endOfGaps() {
         Position end = EventId.lastBefore(before.lostBelowMs());
         return EventId.fits(end) ? ". These gaps end at " + EventId.of(end) : "";
     }
 
-    /** A stop of the machine may have taken whole notes, and only a note can be in doubt. */
+    /**
+     * Gives each stripe a slot in the file of acknowledgements. A crash of the machine may have lost whole slots, and
+     * only an existing slot can be marked as uncertain.
+     */
     private void addNotes(StreamRecord stream) {
         for (int i = 0; i < stream.stripes() && stream.adoption() == null; i++) {
             var unused = acknowledged.slot(new StripeId(stream.id(), i));
         }
     }
 
-    /** Begins to reserve ids. That passes a suspected loss on, and no later owner takes the loss for a new one. */
+    /**
+     * Begins to reserve ids. The reservation also records a suspected loss, so that no later owner mistakes it for a
+     * new one.
+     */
     Future<ShardIds> begin() {
         return store.fenceUploads(!before.doubt().isEmpty())
                 .onSuccess(done -> ids.begin())
                 .map(this);
     }
 
-    /** Waits for the first attempt to reserve ids. The next owner would take a stream that is older than any reservation for a sign of a loss. */
+    /**
+     * Waits briefly for the first attempt to reserve ids. If a stream existed without any reservation, the next owner
+     * would suspect a loss.
+     */
     Future<?> firstReservation() {
         return Future.any(CallerContext.of(vertx).here(ids.tried()), vertx.timer(FIRST_MS_MAX));
     }
 
-    /** True if a stop of the machine may have taken the notes of events that aren't folded. */
+    /** True if a crash of the machine may have lost the stored acknowledgements of unfolded events. */
     public boolean mayLackAcknowledgements() {
         return lacksAcknowledgements;
     }
 
-    /** True if Redis has gone back to before the start, and may have lost events that only notes in doubt would show. */
+    /**
+     * True if Redis has gone back to a state from before this start, and may have lost events whose stored
+     * acknowledgements are uncertain.
+     */
     public Future<Boolean> isRedisOlder() {
         return store.marks()
                 .filter(marks -> lacksAcknowledgements)
@@ -218,7 +248,10 @@ public final class ShardIds {
                 .orElseGet(() -> Future.succeededFuture(false));
     }
 
-    /** Keeps the {@link ProgressMarks} moving. A copy of the directory from after its last reservation must look older too, if events follow. */
+    /**
+     * Starts the background work, and keeps the {@link ProgressMarks} advancing. If events follow a copy of the data
+     * directory, that copy must be recognized as older, even if it has the latest reservation.
+     */
     void beginWork(BackgroundWork work, BooleanSupplier isCutOff) {
         store.beginWork(work, ids, isCutOff);
         store.marks()
@@ -240,12 +273,17 @@ public final class ShardIds {
         return store.marks().map(marks -> marks.advance(progress)).orElse(Progress.NONE);
     }
 
-    /** True if the previous owner has noted acknowledgements of a stream, and has not let it become idle since. */
+    /**
+     * True if the previous owner has stored acknowledgements of a stream, and hasn't let the stream become idle since.
+     */
     public boolean wasOpen(Generation stream) {
         return acknowledged.has(stream);
     }
 
-    /** Notes that a new stream has acknowledged nothing, and then writes its record. So keys that a kill keeps from being made don't pass for lost ones. Blocks. */
+    /**
+     * Records that a new stream has no acknowledged event, and then writes the stream's record. So if a kill comes
+     * before the keys are created in Redis, the missing keys don't look like a loss. Blocks.
+     */
     public void creating(StreamRecord stream, Runnable writeRecord) {
         for (int i = 0; i < stream.stripes() && stream.adoption() == null; i++) {
             acknowledged.slot(new StripeId(stream.id(), i)).acknowledged(Position.ZERO, 0);
@@ -258,12 +296,18 @@ public final class ShardIds {
         }
     }
 
-    /** Follows the removal of a deleted stream from Redis, and comes before that of its tombstone. Never fails. */
+    /**
+     * Records a deletion. Call it after the stream is removed from Redis, and before its tombstone is removed. Never
+     * fails.
+     */
     public Future<Void> deleted(StreamId stream) {
         return store.keepDeletion(stream);
     }
 
-    /** Frees the notes of a deleted stream, also of stripes that no keeper has opened. May block. */
+    /**
+     * Frees a deleted stream's slots in the file of acknowledgements, also for stripes that no keeper has opened. May
+     * block.
+     */
     public void removed(StreamId stream, int stripes) {
         for (int i = 0; i < stripes; i++) {
             acknowledged.slot(new StripeId(stream, i)).free();
@@ -283,34 +327,40 @@ public final class ShardIds {
                 .onSuccess(kept -> store.marks().ifPresent(marks -> marks.reserved(highMs)));
     }
 
-    /** The run id of the Redis whose loss would take acknowledged events. */
+    /**
+     * The run id of the Redis whose loss would lose acknowledged events; {@link ReservationFile#REPLICATED} if replicas
+     * have them all.
+     */
     private Future<String> holder() {
         return found.live().liveLog().replicas().haveAll()
                 ? Future.succeededFuture(ReservationFile.REPLICATED)
                 : store.redisRunId();
     }
 
-    /** Writes down that the shard stopped in order, with everything folded. Blocks. */
+    /** Records in the data directory that the shard stopped cleanly, with everything folded. Blocks. */
     public void writeStop(Collection<KeeperStream> streams) {
-        // Events in an acceptance window stay in Redis, and only their notes would tell of a loss.
+        // Events in an acceptance window stay in Redis, and only their stored acknowledgements would reveal a loss.
         acknowledged.force();
         IdReservation.Stop stop = store.stop(ids, streams);
         file.write(before.stopped(ids, stop, found.live().facts().runId()), this::advance);
     }
 
-    /** Tells the next owner, through Redis, where ids and frontiers stand. */
+    /** Writes the state of ids and frontiers to Redis, for the next owner. */
     Future<Void> handOver(Collection<KeeperStream> streams) {
         IdReservation.Stop stop = ids.handOver(streams);
         return holder().compose(holder -> store.tellRedis(file.format(before.stopped(ids, stop, holder))));
     }
 
-    /** Replaces a reservation that a cluster's Redis has lost. Redis must name all awake streams again by then. */
+    /**
+     * Replaces a reservation that a cluster's Redis has lost. All awake streams must be registered in Redis again by
+     * then.
+     */
     public void reserveAnew() {
         store.allowNewReservation();
         ids.raise(0);
     }
 
-    /** The same as text, for a mark in the tier. */
+    /** The state of ids and frontiers at a hand-over, as text for a marker in the tier. */
     public String handOverText(Collection<KeeperStream> streams) {
         return file.format(
                 before.stopped(ids, ids.handOver(streams), found.live().facts().runId()));

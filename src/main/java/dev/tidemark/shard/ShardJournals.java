@@ -27,7 +27,10 @@ import io.vertx.core.Vertx;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** Gives groups the streams of a shard, and journals that are streams like all others. Any thread. */
+/**
+ * Connects consumer groups to a shard: to the streams that they read, and to their journals, which are stored as
+ * ordinary streams. Any thread.
+ */
 final class ShardJournals implements GroupStore {
 
     private final JournalDirectory directory;

@@ -23,8 +23,9 @@ import org.jspecify.annotations.Nullable;
  * @param foldMaxLagMs how soon an event is folded
  * @param tailTimeoutMs longest wait of a tail for a keeper
  * @param eraseWithinMs how soon the bytes of a deleted stream are gone
- * @param shards number of shards among which all streams are dealt; they share what the process spends on audits and caches
- * @param measured beginnings of the names of the streams that have metrics of their own
+ * @param shards number of shards over which all streams are distributed; they share the process's budget for audits and
+ *     caches
+ * @param measured name prefixes of the streams that have metrics of their own
  */
 public record ShardOptions(
         Path data,
@@ -67,7 +68,7 @@ public record ShardOptions(
      * The rules for streams.
      *
      * @param defaults settings of streams that don't set their own
-     * @param rules give new streams their lifetimes
+     * @param rules assign lifetimes to new streams
      * @param autoCreate true if an append creates its stream
      * @param max greatest number of streams; 0 for {@code auto}
      * @param perMinuteMax greatest number that are created in a minute

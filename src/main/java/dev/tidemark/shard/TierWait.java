@@ -9,7 +9,10 @@ import java.util.Queue;
 import java.util.concurrent.Callable;
 import java.util.concurrent.ConcurrentLinkedQueue;
 
-/** An interim owner's wait for the archives: its state for health, and the reads that are held meanwhile. Any thread. */
+/**
+ * An interim owner's wait for the archives, which are being fetched from the tier. Reports that state to health, and
+ * holds back reads of the archive meanwhile. Any thread.
+ */
 public final class TierWait implements Workers {
 
     /** Longest time for which a read waits for the next owner. */
@@ -29,7 +32,11 @@ public final class TierWait implements Workers {
         callers = CallerContext.of(vertx);
     }
 
-    /** @param why the failure of the last attempt to get the archives; empty if the tier answers */
+    /**
+     * Sets the state of the tier. A failure releases the waiting reads.
+     *
+     * @param why the failure of the last attempt to fetch the archives; empty if the tier responds
+     */
     public void tierFails(String why) {
         trouble = why;
         if (!why.isEmpty()) {
@@ -41,14 +48,17 @@ public final class TierWait implements Workers {
         return !trouble.isEmpty();
     }
 
-    /** For health. */
+    /** The warning that health shows during the wait. */
     String warning() {
         return "the archives are being fetched after a take-over"
                 + (trouble.isEmpty() ? "" : ", which fails: " + trouble)
                 + "; until then older events can't be read, nothing is trimmed, and Redis fills up";
     }
 
-    /** Lets a read of the archive fail as late as the next owner can answer it. The node then asks there. */
+    /**
+     * Delays a read of the archive, which must fail here, until the next owner is likely to be ready. The node then
+     * retries the read at that owner.
+     */
     @Override
     public <T> Future<T> call(Callable<T> failing) {
         Promise<Void> over = callers.promise();

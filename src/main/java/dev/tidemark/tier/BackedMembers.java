@@ -11,10 +11,10 @@ import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The members of a spread stream as a backup has them.
+ * The members of a spread stream, as a backup has them.
  *
- * @param cut the stored one; else the position that the segments of all members have reached
- * @param damage everything that the cut names and the backup lacks, in words
+ * @param cut the stored cut; without one, the position that the segments of all members have reached
+ * @param damage messages about everything that the cut names and the backup lacks
  */
 record BackedMembers(BackupCut cut, List<Member> members, List<String> damage) {
     /** @param backed null if the member's folder or record is missing */

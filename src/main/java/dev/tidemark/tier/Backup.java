@@ -38,41 +38,42 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Adds to a backup what it lacks. The caller brings the streams' records and segments, which come from a running server. Nothing in the
- * backup is ever changed, so an interrupted backup is good up to where it came. One process at a time. Calls block; one thread.
+ * An open backup, to which a run adds records and segments. The caller fetches these from a running server. Stored
+ * objects are never changed, so an interrupted backup is valid as far as it got. Only one process may write to a backup
+ * at a time. Calls block; one thread.
  */
 public final class Backup {
     private final ObjectStore store;
     private final Map<String, Known> streams = new TreeMap<>();
 
-    /** Includes those of the members. */
+    /** Messages about the holes that this run has found, including those in members. */
     private final Set<String> holes = new LinkedHashSet<>();
 
     private final Consumer<String> onHole;
 
-    /** The folders of members that were opened, by their numbers. */
+    /** The folders of spread streams' members that were opened, by member number. */
     private final Map<Integer, Backup> members = new TreeMap<>();
 
-    /** The journals that the backup has of the server's streams, by their own names. */
+    /** The backup's journals whose streams the server still has, by the journal's name. */
     private final Map<StreamName, List<StreamRecord>> journals = new HashMap<>();
 
     /** The streams and journals that this run has marked as deleted. */
     private final List<StreamRecord> buried = new ArrayList<>();
 
-    /** The streams in whose new parts this run has found a gap. Includes those of the members. */
+    /** The streams in whose new events this run has found a gap, including gaps in members. */
     private final Set<StreamName> withGaps;
 
-    /** True if the backup is known to have the mark for blocks. */
+    /** True if the backup is known to have the {@link FormatMark} for blocks. */
     private boolean isMarked;
 
-    /** Newest objects of a stream. */
+    /** The state of one stream in the backup. */
     private static final class Known {
         /** The newest record; null if there is none. */
         private ObjectStore.@Nullable Stored record;
 
         private long records;
         private Position through = Position.ZERO;
-        /** The horizon in the record that this run has brought. */
+        /** The erasure horizon in the record that this run has fetched. */
         private Position erased = Position.ZERO;
     }
 
@@ -82,12 +83,16 @@ public final class Backup {
         this.store = store;
     }
 
-    /** Looks at what a backup has; an empty store is a new one. */
+    /** Opens a backup by listing its objects. An empty store is a new backup. */
     public static Backup open(ObjectStore store) throws IOException {
         return open(store, hole -> {});
     }
 
-    /** @param onHole gets each of the {@link #holes} before its segment is stored, because no later run can find it */
+    /**
+     * Opens a backup, and reports holes as they are found.
+     *
+     * @param onHole gets each of the {@link #holes} before its segment is stored, because no later run can find it
+     */
     static Backup open(ObjectStore store, Consumer<String> onHole) throws IOException {
         return open(store, onHole, new TreeSet<>());
     }
@@ -113,8 +118,8 @@ public final class Backup {
     }
 
     /**
-     * Notes which streams the server has. Others are marked as deleted, with their journals, so that a restore leaves them out; their
-     * events stay.
+     * Takes the list of the server's streams. The backup's other streams and their journals are marked as deleted, so
+     * that a restore leaves them out. Their events stay.
      *
      * @throws IOException if the server has none of the backup's streams: then this is the backup of another server
      */
@@ -147,15 +152,16 @@ public final class Backup {
                 bury(record);
             }
         }
-        // The past of an adopted stream keeps its generation under another name.
+        // The old events of a recreated adopted key aren't deleted: they keep their generation under another name.
         Set<Generation> present = there.stream().map(StreamId::generation).collect(Collectors.toSet());
         buried.removeIf(record -> present.contains(record.id().generation()));
     }
 
     /**
-     * Notes which journal one of the server's {@link #streams} has. Others of that name are marked as deleted.
+     * Takes the current journal of one of the server's {@link #streams}. Other journals of that name are marked as
+     * deleted.
      *
-     * @param name of the stream's journal of groups, or of its checkpoints; the stream's own name stands for the first
+     * @param name name of a journal of groups or of checkpoints; a stream's own name means its journal of groups
      * @param present null if the stream has none
      */
     public void journal(StreamName name, @Nullable StreamId present) throws IOException {
@@ -183,7 +189,7 @@ public final class Backup {
         return RecordText.parse(record).id();
     }
 
-    /** Stores the record of a stream, the content of its {@code stream.json}, unless the newest one is the same. */
+    /** Stores a stream's record, the content of its {@code stream.json}, unless the backup's newest record is equal. */
     public void record(StreamId stream, String record) throws IOException {
         StreamRecord parsed = RecordText.parse(record);
         if (!parsed.id().equals(stream)) {
@@ -199,7 +205,9 @@ public final class Backup {
         }
     }
 
-    /** The part of this backup that takes the members of spread streams with that number, each as if it were a stream. */
+    /**
+     * The folder of this backup for member {@code index} of all spread streams. It stores each member like a stream.
+     */
     public Backup member(int index) throws IOException {
         Backup member = members.get(index);
         if (member == null) {
@@ -209,7 +217,7 @@ public final class Backup {
         return member;
     }
 
-    /** Stores the record of a spread stream as a whole. Call this before its members get anything. */
+    /** Stores the record of a spread stream as a whole. Call this before anything is added to its members. */
     public void spreadRecord(StreamId stream, String ofHead) throws IOException {
         StreamRecord head = RecordText.parse(ofHead);
         record(
@@ -218,7 +226,10 @@ public final class Backup {
                         head.id(), head.settings(), head.createdMs(), false, null, head.revision(), null, null)));
     }
 
-    /** Notes that a spread stream was deleted during this run. Without any cut it is marked as deleted, because a restore would find damage. */
+    /**
+     * Handles a spread stream that was deleted during this run. If the backup has no cut of it yet, the stream is
+     * marked as deleted, because a restore would otherwise report damage.
+     */
     void spreadIsGone(StreamId stream) throws IOException {
         ObjectStore.Stored record = known(StreamObjects.of(stream)).record;
         if (record != null && BackupCut.newest(store, stream) == null) {
@@ -226,7 +237,9 @@ public final class Backup {
         }
     }
 
-    /** Notes that every member of a spread stream is there up to a cut. A cut never goes back. */
+    /**
+     * Records that the backup has every member of a spread stream up to a cut. A cut below the stored one is ignored.
+     */
     public void cut(StreamId stream, BackupCut cut) throws IOException {
         BackupCut before = BackupCut.newest(store, stream);
         if (before == null || !before.through().isAfter(cut.through())) {
@@ -243,7 +256,7 @@ public final class Backup {
             store.put(name, file);
             known.record = new ObjectStore.Stored(name, Files.size(file));
         } finally {
-            // A mark that fails has removed the file already.
+            // If the format marker couldn't be stored, that attempt has removed the file already.
             Files.deleteIfExists(file);
         }
         known.records++;
@@ -265,12 +278,12 @@ public final class Backup {
         return add(stream, segment, () -> {});
     }
 
-    /** Work on a backup. */
+    /** An action on a backup. */
     public interface Step {
         void run() throws IOException;
     }
 
-    /** The same as {@link #add(StreamId, InputStream)}, with a step between the checks and the storing. */
+    /** Like {@link #add(StreamId, InputStream)}, and runs a step after the checks and before the segment is stored. */
     public long add(StreamId stream, InputStream segment, Step beforeStoring) throws IOException {
         Path file = Files.createTempFile("tidemark", ".seg");
         try {
@@ -301,14 +314,21 @@ public final class Backup {
         }
     }
 
-    /** @throws IOException if the server's archive ends before the backup does */
+    /**
+     * Checks that the server's archive reaches at least as far as the backup.
+     *
+     * @throws IOException if the server's archive ends before the backup does
+     */
     public void checkEnd(StreamId stream, Position watermark) throws IOException {
         if (watermark.isBefore(through(stream))) {
             throw branched(stream);
         }
     }
 
-    /** Notes that the server gives nothing more, although its archive has come up to a watermark. */
+    /**
+     * Called when the server has no further segment. Remembers a gap if the server's watermark lies beyond the backup's
+     * end.
+     */
     void endsAt(StreamId stream, Position watermark) {
         Known known = known(StreamObjects.of(stream));
         if (watermark.isAfter(Position.max(known.through, known.erased))) {
@@ -316,7 +336,10 @@ public final class Backup {
         }
     }
 
-    /** A segment that begins before the backup's last event must have that event, or damage in its place. Those from the tier begin so. */
+    /**
+     * Checks that an overlapping segment has the backup's history: it must contain the backup's last event, or damage
+     * at that position. Segments that the server takes from its tier may overlap.
+     */
     private void checkContinues(StreamId stream, Segment next, Path file) throws IOException {
         Position end = through(stream);
         CopiedPages.Start start = CopiedPages.start(SegmentCodec.readBlock(next.packed(0, 1)));
@@ -363,7 +386,10 @@ public final class Backup {
         return segment;
     }
 
-    /** A journal is pruned only behind its snapshots. So its hole is no loss, and the segments before count as pruned too. Erased events are no loss either. */
+    /**
+     * Reports a hole if a segment begins after the backup's end. Erased events are no loss. Nor is a hole in a journal,
+     * which is pruned only where a snapshot covers it; the journal's earlier segments are then marked as pruned too.
+     */
     private void noteHole(StreamId stream, Known known, Segment next) throws IOException {
         Position end = known.through;
         CopiedPages.Start start = CopiedPages.start(SegmentCodec.readBlock(next.packed(0, 1)));
@@ -385,12 +411,12 @@ public final class Backup {
         }
     }
 
-    /** The places where an added segment doesn't continue the one before, in words. */
+    /** A message for each added segment that doesn't continue the one before. */
     public List<String> holes() {
         return List.copyOf(holes);
     }
 
-    /** The things that an operator should know of this run, and that don't fail it, in words. */
+    /** Warnings for the operator about this run: deleted streams, and streams with gaps. They don't fail the run. */
     List<String> warnings() {
         List<String> warnings = new ArrayList<>();
         DeletedNames.of(buried)

@@ -38,12 +38,12 @@ public final class BackupCheck {
     private final ObjectStore store;
 
     /**
-     * A stream that was checked.
+     * The result of checking one stream.
      *
-     * @param member its number if this is only one member of a spread stream, as in the folder of a shard; else -1
+     * @param member its number if this is only one member of a spread stream, as in the folder of a shard; otherwise -1
      * @param first id of the first event; {@link Position#ZERO} if there is none
      * @param last id of the last event
-     * @param damage findings, in words
+     * @param damage a message for each finding
      */
     public record Checked(
             StreamId stream,
@@ -64,9 +64,10 @@ public final class BackupCheck {
     }
 
     /**
-     * Checks all streams that weren't deleted, or one. A journal follows its stream.
+     * Checks all streams that weren't deleted, or only one. A journal is reported after its stream.
      *
-     * @param only name of the one stream to check; null for all. If no stream has that name, the shared queue is checked
+     * @param only name of the one stream to check; null for all. If no stream has that name, the shared queue is
+     *     checked
      * @return number of streams, without journals
      * @throws IOException if the store can't be read
      */
@@ -91,7 +92,7 @@ public final class BackupCheck {
         return Restore.withoutJournals(streams);
     }
 
-    /** Findings about segments whose stream has no record. Nothing else checks or restores those. */
+    /** A message for each folder that has segments but no record. Such segments are neither checked nor restored. */
     public List<String> unrecorded() throws IOException {
         Set<String> withSegments = new TreeSet<>();
         Set<String> recorded = new HashSet<>();
@@ -112,7 +113,10 @@ public final class BackupCheck {
         return TierOwner.wasAppointed(store);
     }
 
-    /** The end of a message about a store without streams: where a cluster has them. Empty if the store isn't the tier of one. */
+    /**
+     * A hint to append to the message about a store without streams, if the store is a cluster's tier: the streams are
+     * in the shards' folders. Otherwise empty.
+     */
     public String hintAtShards() throws IOException {
         return store.list("shard-0/", "", 1).isEmpty()
                 ? ""
@@ -149,7 +153,7 @@ public final class BackupCheck {
                 damage);
     }
 
-    /** The highest position that a member had pruned. A restored stream begins there. */
+    /** The highest position up to which any member was pruned. A restored stream begins there. */
     private static Position begin(BackedMembers backed) throws IOException {
         Position begin = Position.ZERO;
         for (BackedMembers.Member member : backed.members()) {
@@ -178,7 +182,7 @@ public final class BackupCheck {
         long events = 0;
         long counted = 0;
         Position first = Position.ZERO;
-        // Everything before the copy was pruned.
+        // Events before the first segment's start were pruned, and aren't missing.
         Position at = start == null ? Position.ZERO : start.after();
         Position last = at;
         boolean more = true;
@@ -216,7 +220,7 @@ public final class BackupCheck {
             throws IOException {
         long before = start == null ? 0 : start.eventsBefore();
         long missing = start == null ? 0 : archived(segments, events + before) - before - events;
-        // The copy keeps events that the archive has lost since, and no longer counts.
+        // The copy may have more events than the count, if the archive has lost some after they were copied.
         if (missing == 0
                 || (missing < 0
                         && -missing
@@ -228,7 +232,7 @@ public final class BackupCheck {
         return List.of(missing > 0 ? missing + " events are missing" : -missing + " events are there more than once");
     }
 
-    /** The places where a segment is missing. */
+    /** A message for each range of ids whose segment is missing. */
     private static List<String> holes(Backed stream) {
         List<String> holes = new ArrayList<>();
         StreamId id = stream.record().id();
@@ -243,7 +247,10 @@ public final class BackupCheck {
         return holes;
     }
 
-    /** Number of events that were ever archived, as the last segment tells; {@code unknown} if that can't be read. */
+    /**
+     * Number of events that were ever archived, according to the last segment; {@code unknown} if that segment is
+     * damaged.
+     */
     private long archived(SegmentChain segments, long unknown) throws IOException {
         try {
             return ArchiveCopy.events(

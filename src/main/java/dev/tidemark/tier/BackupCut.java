@@ -32,7 +32,7 @@ public record BackupCut(Position through, List<Member> members) {
      * A member at the time of the cut.
      *
      * @param last id of its last event in the backup; {@link Position#ZERO} if there is none
-     * @param losses those that no event has followed, so that no segment has them
+     * @param losses the losses that no event has followed yet, and that are therefore in no segment
      */
     public record Member(Position last, List<Gap> losses) {
         public Member {

@@ -14,20 +14,27 @@ import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Set;
 
-/** One run of a backup: copies what is new in all streams of a {@link BackupSource} into a store. Blocks; one thread. */
+/**
+ * One run of a backup: copies the new events and records of all streams from a {@link BackupSource} to a store. Blocks;
+ * one thread.
+ */
 public final class BackupJob {
-    /** Learns how the run goes. */
+    /** Receives the run's progress and findings. */
     public interface Listener {
-        /** @param bytes stored by the whole run so far */
+        /**
+         * Reports that a stream is being copied.
+         *
+         * @param bytes stored by the whole run so far
+         */
         void copying(StreamName name, long bytes);
 
-        /** A stream or journal has got new events. */
+        /** Reports that new events of a stream or journal were copied. */
         void copied(StreamId stream, Position through, long bytes);
 
-        /** A stream that is gone, isn't complete or has a hole, in words. */
+        /** Reports a stream that was deleted during the run, is incomplete, or has a hole. */
         void note(String text);
 
-        /** The streams that were deleted or have gaps, in words. Neither fails the run. */
+        /** Reports the streams that were deleted since the last run, or have gaps. Neither fails the run. */
         default void warn(String text) {}
     }
 
@@ -43,7 +50,7 @@ public final class BackupJob {
         this.listener = listener;
     }
 
-    /** Number of the streams and journals that aren't complete, and of holes. */
+    /** Number of incomplete streams and journals, plus the number of holes. */
     public int failures() {
         return failures;
     }
@@ -53,7 +60,9 @@ public final class BackupJob {
     }
 
     /**
-     * @param streams all that the server has. The backup marks its other streams as deleted
+     * Runs the backup.
+     *
+     * @param streams all streams of the server. The backup marks its other streams as deleted
      * @throws IOException if the store can't be used, or is the backup of another server
      * @throws BackupSource.Unreachable if a request gets no response
      */
@@ -65,7 +74,7 @@ public final class BackupJob {
             backup.streams(lacking);
             backUp(streams, lacking, backup);
         } finally {
-            // No later run would find these again.
+            // Warn even after a failure, because no later run would find these warnings again.
             backup.warnings().forEach(listener::warn);
         }
         failures += backup.holes().size();
@@ -86,7 +95,10 @@ public final class BackupJob {
         }
     }
 
-    /** Takes the step for one stream or journal. False if that fails; the others still have their turn. */
+    /**
+     * Runs a step for one stream or journal. A failure is reported and returns false, so that the other streams are
+     * still copied.
+     */
     @CanIgnoreReturnValue
     private boolean attempt(StreamName name, Backup.Step step) {
         try {
@@ -104,8 +116,9 @@ public final class BackupJob {
     }
 
     /**
-     * Copies a stream and its journals. The stream goes first, so that a history that has branched leaves the groups in the backup alone. It
-     * goes again after new records, so that no group or checkpoint has passed an event that the backup lacks.
+     * Copies a stream and its journals. The stream is copied first, so that a diverged history is noticed before the
+     * backup's groups change. If the journals had new records, the stream is copied again, so that no group or
+     * checkpoint has passed an event that the backup lacks.
      */
     private void backUp(Listed listed, Backup backup) throws IOException {
         StreamName name = listed.id().name();
@@ -126,7 +139,7 @@ public final class BackupJob {
         }
     }
 
-    /** Copies what is new in one stream or journal, each time it runs. */
+    /** Copies the new events of one stream or journal. May run several times. */
     private final class Copy implements Backup.Step {
         private final Part part;
         private final int members;
@@ -155,7 +168,7 @@ public final class BackupJob {
         }
     }
 
-    /** Each member of a collection has checkpoints of its own. */
+    /** Copies a collection's checkpoints. Each member of a spread collection has its own. */
     private void backUpCheckpoints(StreamName name, int members, Backup backup) throws IOException {
         for (int i = 0; i < members; i++) {
             backUpJournal(name, members > 1 ? i : BackupSource.WHOLE, members > 1 ? backup.member(i) : backup);
@@ -174,8 +187,10 @@ public final class BackupJob {
     }
 
     /**
-     * Copies everything that is final now; returns the id of the last event. The record is fetched after the last byte of each
-     * segment, before that is stored. A server looks for a finish only if the record allows for one, so no record may be older than the events.
+     * Copies all events that are final now, and returns the id of the last one.
+     *
+     * <p>The record is fetched after the last byte of each segment, before the segment is stored. The record must not
+     * be older than the events, because a server looks for a finish only if the record allows one.
      */
     private Position copy(Part part, Backup backup) throws IOException {
         Position end = source.fold(part);
@@ -187,7 +202,7 @@ public final class BackupJob {
             try {
                 bytes = addSegment(part, backup, record);
             } catch (IOException | BackupSource.Unreachable first) {
-                // Retention may have removed the segment while it was sent.
+                // Retry once: retention may have removed the segment while it was being sent.
                 bytes = addSegment(part, backup, record);
             }
             bytesStored += bytes;
@@ -208,15 +223,20 @@ public final class BackupJob {
         }
     }
 
-    /** Copies the members of a spread stream; returns the cut. Order is final up to there before any member is copied. */
+    /**
+     * Copies the members of a spread stream, and returns the cut. The cut is chosen first, at a position up to which
+     * order is final.
+     */
     private Position copyMembers(Part whole, int members, Backup backup) throws IOException {
-        // A member with a loss at its end, or with events in its window, holds the watermark below the frontier.
+        // The watermark alone may be too low: a member with a loss at its end, or with events in its window, holds it
+        // below the frontier.
         Position cut = Position.max(source.fold(whole), source.end(whole).frontier());
         backup.spreadRecord(whole.id(), source.record(whole.ofMember(0)));
         List<BackupCut.Member> copied = new ArrayList<>();
         for (int i = 0; i < members; i++) {
             Part member = whole.ofMember(i);
-            // A restart during the copy may find a loss, or forget one that a later event has taken into the archive.
+            // Fetch the losses before and after the copy. A restart in between may find a new loss, or stop listing one
+            // that has been archived with a later event.
             Set<Gap> losses = new LinkedHashSet<>(source.end(member).losses());
             Position last = copy(member, backup.member(i));
             losses.addAll(source.end(member).losses());
@@ -224,7 +244,7 @@ public final class BackupJob {
                     last,
                     losses.stream().filter(loss -> !last.isAfter(loss.to())).toList()));
         }
-        // Fails if the stream was made anew meanwhile.
+        // Fails if the stream was recreated meanwhile.
         backup.spreadRecord(whole.id(), source.record(whole.ofMember(0)));
         backup.cut(whole.id(), new BackupCut(cut, copied));
         return cut;

@@ -13,8 +13,9 @@ import java.util.Set;
 import java.util.stream.Collectors;
 
 /**
- * The note of the streams that the last run of a backup hasn't completed. A run writes it before it copies, and removes it when all are there.
- * Each line has a stream's folder, a tab, and its name. Calls block.
+ * The marker file that lists the streams which a backup's last run hasn't completed. A run writes the file before it
+ * copies, and removes it when all streams are complete. Each line has a stream's folder, a tab, and the stream's name.
+ * Calls block.
  */
 public final class BackupRun {
     private static final String NOTE = "unfinished-run.txt";
@@ -22,7 +23,7 @@ public final class BackupRun {
 
     private BackupRun() {}
 
-    /** Replaces the note. */
+    /** Replaces the list of incomplete streams; an empty list removes the file. */
     public static void lacks(ObjectStore backup, Collection<StreamId> streams) throws IOException {
         if (streams.isEmpty()) {
             backup.delete(NOTE);
@@ -35,7 +36,7 @@ public final class BackupRun {
         backup.putText(NOTE, lines, Files.createTempFile("tidemark", ".txt"));
     }
 
-    /** The warning about a run that wasn't completed, if there is one. */
+    /** A warning if the last run was interrupted or incomplete. */
     public static Optional<String> warning(ObjectStore backup) throws IOException {
         List<ObjectStore.Stored> notes = backup.list(NOTE);
         if (notes.isEmpty()) {

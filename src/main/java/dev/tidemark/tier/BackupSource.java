@@ -10,11 +10,12 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The running server or cluster that a {@link BackupJob} copies. Calls block. A refusal is an {@link IOException}, and concerns one stream.
- * Requests name no generation, so a position of another incarnation comes as {@link Position#ZERO}.
+ * The running server or cluster that a {@link BackupJob} copies. Calls block. A refusal is an {@link IOException}, and
+ * concerns one stream. Requests don't name a generation, so a position from another generation of the stream is
+ * returned as {@link Position#ZERO}.
  */
 public interface BackupSource {
-    /** Stands for the member in a part that is a whole stream. */
+    /** The member number of a {@link Part} that is a whole stream. */
     int WHOLE = -1;
 
     /** A stream in the server's list. */
@@ -31,7 +32,7 @@ public interface BackupSource {
      * The end of a part.
      *
      * @param frontier the position up to which order is final
-     * @param losses those that the server knows without reading
+     * @param losses the losses that the server knows of without reading the archive
      */
     record End(Position frontier, List<Gap> losses) {}
 
@@ -52,7 +53,7 @@ public interface BackupSource {
         }
     }
 
-    /** Has everything archived that is final; returns the watermark. */
+    /** Makes the server archive all final events, and returns the watermark. */
     Position fold(Part part) throws IOException;
 
     End end(Part part) throws IOException;
@@ -60,11 +61,14 @@ public interface BackupSource {
     /** The content of the part's {@code stream.json}. */
     String record(Part part) throws IOException;
 
-    /** The same for a journal of groups or of checkpoints; null if there is none. */
+    /**
+     * The content of the {@code stream.json} of a journal of groups or of checkpoints; null if there is no such
+     * journal.
+     */
     @Nullable
     String journalRecord(StreamName journal, int member) throws IOException;
 
-    /** The segment with the next archived events above a position; without bytes if there are none. */
+    /** A segment with the next archived events after a position; empty if there are none. */
     InputStream segment(Part part, Position after) throws IOException;
 
     /** True only if the server reports that it has no such stream. */

@@ -6,7 +6,7 @@ import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
 
-/** The tier of a cluster, for somebody who only reads it. Calls block. */
+/** Finds the shards' folders in a cluster's tier, for a process that only reads it. Calls block. */
 public final class ClusterTier {
     /** Longest pause before a shard repeats uploads that have failed. */
     public static final int UPLOAD_PAUSE_SECONDS_MAX = 30;
@@ -21,9 +21,9 @@ public final class ClusterTier {
     }
 
     /**
-     * The folders of all shards, as the cluster's claim counts them. Empty if the place isn't the tier of a cluster.
+     * The folders of all shards; the cluster's claim has their number. Empty if the location isn't a cluster's tier.
      *
-     * @param place as {@link StoreUrl#store} takes it
+     * @param place a directory or URL, as {@link StoreUrl#store} takes it
      * @throws IOException also if a shard's folder is missing, because its streams would go unchecked
      */
     public static List<ObjectStore> shards(String place) throws IOException {

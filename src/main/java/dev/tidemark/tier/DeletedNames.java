@@ -17,11 +17,17 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.stream.Collectors;
 
-/** Names the deleted streams of a backup for the operator. Those with a lifetime come last, because a server may expire thousands a day. */
+/**
+ * Lists the deleted streams of a backup for the operator. Streams with a lifetime come last, because a server may
+ * expire thousands a day.
+ */
 public final class DeletedNames {
     private DeletedNames() {}
 
-    /** The note about the streams that a restore leaves out, if there are any. A tier keeps no deleted streams. Blocks. */
+    /**
+     * A message about the deleted streams that a restore leaves out, if there are any. Empty for a tier, which keeps no
+     * deleted streams. Blocks.
+     */
     public static Optional<String> in(ObjectStore backup) throws IOException {
         if (!TierOwner.claims(backup).isEmpty()) {
             return Optional.empty();
@@ -39,7 +45,8 @@ public final class DeletedNames {
                 records.stream().filter(ofOne -> ofOne.size() > 1).toList(),
                 ofOne -> RecordText.parse(StreamObjects.text(backup, ofOne.get(ofOne.size() - 1))),
                 newest -> {
-                    // The past of an adopted stream keeps its generation under another name.
+                    // The old events of a recreated adopted key aren't deleted: they keep their generation under
+                    // another name.
                     if (newest.deleted() && folders.getOrDefault(newest.id().generation(), 1) == 1) {
                         deleted.add(newest);
                     }
@@ -47,7 +54,10 @@ public final class DeletedNames {
         return of(deleted).map(names -> "deleted streams are left out, unless you add --with-deleted NAME: " + names);
     }
 
-    /** The names of the users' streams among these. A name that several have is followed by each generation. */
+    /**
+     * The names of these streams, without hidden ones. If several streams share a name, each is shown with its
+     * generation.
+     */
     static Optional<String> of(List<StreamRecord> deleted) {
         Map<StreamName, Long> uses = deleted.stream()
                 .collect(Collectors.groupingBy(record -> record.id().name(), Collectors.counting()));

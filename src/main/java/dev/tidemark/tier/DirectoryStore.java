@@ -26,19 +26,27 @@ import java.util.UUID;
 import java.util.regex.Pattern;
 
 /**
- * Objects as files of a directory, such as one on another disk. A file gets its name only when its content is on disk, so a file that a
- * crash cut short is never taken for an object. One process writes at a time.
+ * An object store in a directory, for example on another disk. A file gets its final name only after its fsync, so a
+ * file that a crash has cut short is never mistaken for an object. One process writes at a time.
  */
 public final class DirectoryStore implements ObjectStore {
     private static final String UNFINISHED = ".part";
-    /** The folder of a day's segments: see {@link StreamObjects}. It goes with its last segment, so it may vanish at any moment. */
+    /**
+     * Matches the folder of a day's segments; see {@link StreamObjects}. Such a folder is removed with its last
+     * segment, so it may vanish at any moment.
+     */
     private static final Pattern DAY = Pattern.compile(".*/log/\\d{4}-\\d\\d-\\d\\d");
-    /** Each failed attempt to begin a file needs another deletion that empties its folder. */
+    /**
+     * Most attempts to create a file. A few are enough, because each one fails only if another deletion has just
+     * emptied the folder.
+     */
     private static final int ATTEMPTS = 16;
 
     private final Path root;
 
-    /** @param root made when the first object is stored */
+    /**
+     * @param root the directory, which is created when the first object is stored
+     */
     public DirectoryStore(Path root) {
         this.root = root;
     }
@@ -55,7 +63,7 @@ public final class DirectoryStore implements ObjectStore {
 
     private void write(String name, Path content) throws IOException {
         Path file = root.resolve(name);
-        // Several nodes may write the same mark at once.
+        // Several nodes may write the same format marker at once, so each needs its own temporary file.
         Path aside = root.resolve(name + (FormatMark.isMark(name) ? "." + UUID.randomUUID() : "") + UNFINISHED);
         try {
             copy(content, aside);
@@ -67,7 +75,10 @@ public final class DirectoryStore implements ObjectStore {
         forceEntry(file);
     }
 
-    /** Makes the folder too, and does so again if a deletion removes it before the file is there. */
+    /**
+     * Copies a file, and creates its folder. Retries if a concurrent deletion removes the folder before the file is in
+     * it.
+     */
     private void copy(Path content, Path to) throws IOException {
         for (int attempt = 1; ; attempt++) {
             // Uploads of different streams share the upper directories.
@@ -86,7 +97,7 @@ public final class DirectoryStore implements ObjectStore {
         }
     }
 
-    /** Waits until the disk knows that a file is there, or is gone. */
+    /** Makes a file's creation or deletion durable, by an fsync of its directory. */
     private void forceEntry(Path file) throws IOException {
         Path directory = Disk.directoryOf(file);
         try {
@@ -145,7 +156,8 @@ public final class DirectoryStore implements ObjectStore {
                     continue;
                 }
                 if (ReservationCopy.isCopy(name)) {
-                    // Its name is all of it, and its owner may delete it at any moment.
+                    // A reservation's copy has all its content in its name. Its size isn't read, because its owner may
+                    // delete it at any moment.
                     found.add(new Stored(name, TierOwner.EMPTY.length()));
                     continue;
                 }
@@ -190,11 +202,11 @@ public final class DirectoryStore implements ObjectStore {
         try {
             Files.deleteIfExists(directory);
         } catch (DirectoryNotEmptyException e) {
-            // It goes with its last object.
+            // The folder is removed later, with its last object.
         }
     }
 
-    /** Marks stay, because any node may be writing one. They have no events. */
+    /** Keeps unfinished format markers, because any node may be writing one. They contain no events. */
     @Override
     public void removeUnfinished(String folder) throws IOException {
         BlockingCalls.check();
@@ -220,7 +232,10 @@ public final class DirectoryStore implements ObjectStore {
         return path.toString().replace(root.getFileSystem().getSeparator(), "/");
     }
 
-    /** A stream's last record goes after all its objects. Empty directories are left then, and files that a crash has cut short. */
+    /**
+     * Removes a generation's folder if it has no object left. After the last record is deleted, only empty directories
+     * remain, and files that a crash has cut short.
+     */
     private synchronized void removeRest(Path generation) throws IOException {
         if (hasNoObject(generation)) {
             Disk.deleteTree(generation);

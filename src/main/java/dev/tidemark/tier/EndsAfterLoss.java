@@ -10,10 +10,12 @@ import java.util.UUID;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The ends of the streams in the tier, as a shard's owner listed them. If Redis has lost events, that owner numbers new ones from
- * there. A segment of its predecessor may still be on its way, with other events under the same ordinals, and must never count.
+ * The last position of each stream in the tier, as a shard's new owner has listed it. If Redis has lost events, that
+ * owner numbers new events from there. An upload of the previous owner may still arrive, with other events under the
+ * same ordinals. These ends identify such a segment, so that all readers of the tier ignore it.
  *
- * <p>The ends are the content of a claim ({@link TierOwner#fixEnds}). The keys are digests of folders, because a claim outlives deletions.
+ * <p>The ends are stored in a claim ({@link TierOwner#fixEnds}). The keys are digests of the folders' names, because a
+ * claim outlives deleted streams.
  *
  * <pre>
  * {"ends":{"5f0c…":"1790000000123-4","9b21…":"1790000000200-0"},"all":false,"digest":"77d3…"}
@@ -25,7 +27,7 @@ import org.jspecify.annotations.Nullable;
 record EndsAfterLoss(long epoch, Map<String, Position> ends, boolean ofAllFolders) {
     static final EndsAfterLoss NONE = new EndsAfterLoss(0, Map.of(), false);
 
-    /** The content of the claim. */
+    /** The content of a claim with the ends in a listing. */
     static String format(TierListing listing, boolean ofAllFolders) {
         Map<String, Position> ends = new TreeMap<>();
         for (ObjectStore.Stored object : listing.objects()) {
@@ -42,7 +44,7 @@ record EndsAfterLoss(long epoch, Map<String, Position> ends, boolean ofAllFolder
                         .encode() + "\n";
     }
 
-    /** {@link #NONE} if the text is damaged, because a wrong end would drop segments. */
+    /** Parses a claim. Returns {@link #NONE} if the text is damaged, because a wrong end would drop segments. */
     static EndsAfterLoss parse(long epoch, String text) {
         Map<String, Position> ends = new TreeMap<>();
         try {
@@ -74,12 +76,19 @@ record EndsAfterLoss(long epoch, Map<String, Position> ends, boolean ofAllFolder
                         .isAfter(ends.getOrDefault(key(object, "/log/"), ofAllFolders ? Position.ZERO : Position.MAX));
     }
 
-    /** Null unless the object is a segment of a folder. Each owner's first upload shuts out the late segments of the shared queue. */
+    /**
+     * The range of a segment; null for other objects, and for segments of the shared queue. The queue needs no end
+     * here, because each owner's first upload shuts out its late segments.
+     */
     private static StreamObjects.@Nullable Range rangeOf(ObjectStore.Stored object) {
         return StreamObjects.isOfQueue(object.name()) ? null : StreamObjects.Range.of(object.name());
     }
 
-    /** @param inner the folder that has the object, inside that of its stream */
+    /**
+     * The digest of the folder of an object's stream.
+     *
+     * @param inner the subfolder that has the object, such as {@code /log/}
+     */
     private static String key(ObjectStore.Stored object, String inner) {
         return digest(object.name().substring(0, object.name().lastIndexOf(inner)));
     }

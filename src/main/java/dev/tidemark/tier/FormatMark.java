@@ -9,8 +9,8 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * Tells the {@link StoredFormat} of a tier or a backup. The first release knew no such mark, so each object lies where that release must read
- * it, and can't:
+ * The marker objects that record the {@link StoredFormat} of a tier or a backup, and keep older versions from using it.
+ * The first release knew no markers. So each marker lies where that release must read it, and can't accept it:
  *
  * <pre>
  * owner/needs-a-newer-version_format-2                 the newest claim: no older server becomes the owner, or stays it
@@ -28,7 +28,7 @@ public final class FormatMark {
     private FormatMark() {}
 
     /**
-     * Marks a store. Must have returned before anything is stored in that format.
+     * Marks a store with a format. The call must return before anything is stored in that format.
      *
      * @param scratch a file that may be written and removed
      */
@@ -36,7 +36,7 @@ public final class FormatMark {
         write(store, "", format, scratch);
     }
 
-    /** Marks a folder of a store, which ends with a slash, like {@link #write(ObjectStore, int, Path)}. */
+    /** Like {@link #write(ObjectStore, int, Path)}, for a folder of the store. The folder's name ends with a slash. */
     public static void write(ObjectStore store, String folder, int format, Path scratch) throws IOException {
         String mark = "format-" + format;
         String text = "{\"format\":" + format + ",\"id\":\"" + mark + "\",\"name\":\"" + NEEDS
@@ -47,7 +47,7 @@ public final class FormatMark {
     }
 
     /**
-     * The format of a store, by the mark that {@link #write} makes last.
+     * The format of a store, according to the marker that {@link #write} stores last.
      *
      * @throws IOException if this version doesn't read it
      */
@@ -67,25 +67,25 @@ public final class FormatMark {
         try {
             return RecordText.parse(record).storedFormat();
         } catch (IOException damaged) {
-            // The stream's events must be copied all the same.
+            // A damaged record must not keep the stream's events from being copied.
             return 1;
         }
     }
 
-    /** Marks a store for an object in that format, unless it has that mark or needs none. */
+    /** Marks a store with a format, unless it has that marker or a newer one. Format 1 needs none. */
     public static void admit(ObjectStore store, int format, Path scratch) throws IOException {
         if (format > 1 && format > of(store)) {
             write(store, format, scratch);
         }
     }
 
-    /** True for the name of a mark, in a store or in a folder of it. */
+    /** True for the name of a format marker, at the top of a store or in one of its folders. */
     public static boolean isMark(String name) {
         return NAME.matcher(name).matches()
                 || NAME.matcher(name.substring(name.indexOf('/') + 1)).matches();
     }
 
-    /** The newest format that a listing has a mark of. */
+    /** The newest format that has a marker in a listing; 1 if there is no marker. */
     static int formatOf(List<ObjectStore.Stored> listing) {
         return listing.stream()
                 .map(object -> NAME.matcher(object.name()))
@@ -95,9 +95,9 @@ public final class FormatMark {
     }
 
     /**
-     * A listing without its marks.
+     * A listing without its format markers.
      *
-     * @throws IOException if a mark names a format that this version doesn't read
+     * @throws IOException if a marker names a format that this version doesn't read
      */
     public static List<ObjectStore.Stored> checked(List<ObjectStore.Stored> listing) throws IOException {
         var unused = readable(formatOf(listing));

@@ -14,10 +14,11 @@ import java.util.Optional;
 import java.util.TreeMap;
 
 /**
- * One generation of a stream or journal in a backup. A tombstone lacks the erasures and losses, but a backup keeps all earlier records.
+ * One generation of a stream or journal in a backup, deleted or not. A tombstone lacks the erasures and losses, so
+ * these come from the record before it, which a backup keeps.
  *
- * @param record the newest one that is no tombstone
- * @param object has that record
+ * @param record the newest record that isn't a tombstone
+ * @param object the object that holds that record
  * @param tombstones the records after it; empty unless the stream was deleted
  */
 record Incarnation(StreamRecord record, Stored object, List<Stored> tombstones) {

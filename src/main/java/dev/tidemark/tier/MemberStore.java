@@ -11,7 +11,7 @@ public record MemberStore(ObjectStore backup, int member) implements ObjectStore
         return "member-" + member + "/";
     }
 
-    /** The objects of one stream's member. */
+    /** The objects of one spread stream's member in this folder. */
     TierListing listing(StreamId stream) throws IOException {
         return new TierListing(list(StreamObjects.of(stream).folder()), false);
     }

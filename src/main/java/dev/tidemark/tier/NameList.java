@@ -3,7 +3,7 @@ package dev.tidemark.tier;
 import java.util.LinkedHashSet;
 import java.util.Set;
 
-/** Names for one line of a message: the first ones, and the number of the others. One thread. */
+/** Collects names for one line of a message: shows the first ones, and counts the others. One thread. */
 public final class NameList {
     private static final int SHOWN_MAX = 100;
 

@@ -15,7 +15,7 @@ public interface ObjectStore {
     /** An object in a listing. */
     record Stored(String name, long bytes) {}
 
-    /** The store has answered, and won't do what was asked. Any other failure may pass by itself. */
+    /** The store has responded with a refusal, which a retry won't change. Any other failure may be temporary. */
     final class Refused extends IOException {
         private static final long serialVersionUID = 1L;
 
@@ -26,16 +26,16 @@ public interface ObjectStore {
             this.answer = answer;
         }
 
-        /** The store's answer, such as {@code 403 AccessDenied}. */
+        /** The store's response, such as {@code 403 AccessDenied}. */
         String answer() {
             return answer;
         }
     }
 
-    /** Stores the content of a file. The object is safe when the call returns. */
+    /** Stores the content of a file. The object is durable when the call returns. */
     void put(String name, Path content) throws IOException;
 
-    /** Stores a text, by way of a file that is removed again. */
+    /** Stores a text. It is written to the file {@code scratch} first, which is removed afterwards. */
     default void putText(String name, String text, Path scratch) throws IOException {
         Files.writeString(scratch, text);
         try {
@@ -46,9 +46,9 @@ public interface ObjectStore {
     }
 
     /**
-     * Stores an object of another store, or of this one.
+     * Copies an object from another store, or within this one.
      *
-     * @param scratch a file that may be written and removed, if the bytes must pass this machine
+     * @param scratch a file that may be written and removed, if the bytes must pass through this machine
      */
     default void copy(ObjectStore from, Stored object, String name, Path scratch) throws IOException {
         int partBytes = 8 << 20;
@@ -65,9 +65,9 @@ public interface ObjectStore {
     }
 
     /**
-     * Reads a part of an object.
+     * Reads a range of an object's bytes.
      *
-     * @throws IOException if the object isn't there, or ends before
+     * @throws IOException if the object is missing, or ends before the range does
      */
     byte[] get(String name, long from, int length) throws IOException;
 
@@ -75,9 +75,10 @@ public interface ObjectStore {
     List<Stored> list(String prefix) throws IOException;
 
     /**
-     * A part of {@link #list(String)}. The store isn't asked to choose that part, because some stores choose wrongly.
+     * One page of {@link #list(String)}. The page is cut from the whole listing, because some stores ignore {@code
+     * start-after} or don't sort.
      *
-     * @param after names are above it; empty for all
+     * @param after only names after this one are returned; empty for all
      * @param max greatest number of objects
      */
     default List<Stored> list(String prefix, String after, int max) throws IOException {
@@ -91,13 +92,17 @@ public interface ObjectStore {
     void delete(String name) throws IOException;
 
     /**
-     * Removes the bytes of writes that a kill has cut short, which no listing shows. A write that is under way in that folder may fail.
+     * Removes the bytes of writes that a kill has cut short, which no listing shows. A write that is in progress in
+     * that folder may fail.
      *
      * @param folder a prefix that ends with {@code /}
      */
     default void removeUnfinished(String folder) throws IOException {}
 
-    /** Does the local work before a first request, which takes seconds on a busy machine. That request reports any failure. */
+    /**
+     * Initializes the client ahead of the first request, because that takes seconds on a busy machine. A failure is
+     * left for the first request to report.
+     */
     default void prepare() {}
 
     /** True if several threads may send requests at the same time. */

@@ -4,7 +4,7 @@ import dev.tidemark.runtime.Clock;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
 
-/** Tells every few seconds how far some long work has come. Short work says nothing. Any thread. */
+/** Logs the progress of long work every few seconds. Short work logs nothing. Any thread. */
 public final class ProgressLog {
     private static final long EVERY_NS = 5_000_000_000L;
 

@@ -11,17 +11,19 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * The tier's copy of a shard's reservation of ids, with the run of Redis that the owner uses. All of it is in the name of an object beside the
- * claims, so one listing shows both. The highest name counts.
+ * The tier's copy of a shard's id reservation, with the <i>run</i> of Redis that the owner uses: the ids of Redis that
+ * change at a restart or failover. The whole copy is encoded in the name of an object next to the claims, so one
+ * listing shows both. The highest name is the current copy.
  *
  * <pre>
- * owner/reserved_&lt;claim&gt;_&lt;number&gt;_&lt;moves&gt;_&lt;H&gt;_&lt;run&gt;.&lt;earlier run&gt;…
+ * owner/reserved_&lt;claim&gt;_&lt;number&gt;_&lt;moves&gt;_&lt;highMs&gt;_&lt;run&gt;.&lt;earlier run&gt;…
  * </pre>
  *
  * @param claim number of the writer's claim. It comes first, because the copy of an earlier owner may arrive late
  * @param number rises with each reservation. A Redis with a lower one has lost data
  * @param moves 0 unless the copy only announces a new run, and repeats an earlier number
- * @param highMs H: the owner gives no id at or above this time without a further copy, unless all replicas have the higher H
+ * @param highMs the reservation's limit. The owner assigns no id at or above this time without a further copy,
+ *     unless all replicas have the higher limit
  * @param runs digests of the present run, and then of the last runs that owners have left
  */
 public record ReservationCopy(long claim, long number, long moves, long highMs, List<String> runs) {
@@ -31,7 +33,7 @@ public record ReservationCopy(long claim, long number, long moves, long highMs, 
     private static final Pattern NAME =
             Pattern.compile(PREFIX + "(\\d{18})_(\\d{18})_(\\d{18})_(\\d{18})_([0-9a-f.-]*)");
 
-    /** So many runs fit into a file name. */
+    /** Most runs in a copy: so many fit into a file name. */
     private static final int RUNS_MAX = 6;
 
     private static final int DIGEST_LENGTH = 10;
@@ -40,7 +42,7 @@ public record ReservationCopy(long claim, long number, long moves, long highMs, 
         return name.startsWith(PREFIX);
     }
 
-    /** The copy that counts in a listing of the claims; {@link #NONE} if there is none. */
+    /** The newest copy in a listing of the claims; {@link #NONE} if there is none. */
     static ReservationCopy newestIn(List<ObjectStore.Stored> listing) {
         ReservationCopy newest = NONE;
         for (ObjectStore.Stored object : listing) {
@@ -73,12 +75,19 @@ public record ReservationCopy(long claim, long number, long moves, long highMs, 
         return !runs.isEmpty();
     }
 
-    /** @param run see {@code StoredEnds.history} */
+    /**
+     * True if the copy's writer used this run of Redis.
+     *
+     * @param run see {@code StoredEnds.history}
+     */
     public boolean isOn(String run) {
         return exists() && runs.get(0).equals(digest(run));
     }
 
-    /** True if an owner has gone on from this run to another one. That owner may still serve there, without a look at the tier. */
+    /**
+     * True if an owner has moved from this run of Redis to another one. That owner may still be serving there, without
+     * checking the tier.
+     */
     public boolean hasLeft(String run) {
         return !run.isEmpty() && runs.indexOf(digest(run)) > 0;
     }
@@ -86,7 +95,8 @@ public record ReservationCopy(long claim, long number, long moves, long highMs, 
     /** The copy that follows this one. */
     public ReservationCopy next(Term term, long ofNumber, long ofMoves, long ofHighMs, String run) {
         String present = digest(run);
-        // A process forgets after an hour that it was promoted, and then reports its first run again.
+        // A Redis process forgets after an hour that it was promoted, and then reports its first run again. So its
+        // earlier runs don't count as left.
         Stream<String> left = runs.stream().filter(other -> !process(other).equals(process(present)));
         return new ReservationCopy(
                 Math.max(claim, term.number()),
@@ -96,7 +106,7 @@ public record ReservationCopy(long claim, long number, long moves, long highMs, 
                 Stream.concat(Stream.of(present), left).limit(RUNS_MAX).toList());
     }
 
-    /** Shortens each part of a run: the id of the process, and that of the primary which it has followed. */
+    /** Shortens both parts of a run: the id of the Redis process, and that of the primary which it has followed. */
     private static String digest(String run) {
         return Arrays.stream(run.split("-", 2))
                 .map(part -> UUID.nameUUIDFromBytes(part.getBytes(StandardCharsets.UTF_8))

@@ -50,19 +50,24 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/** Writes archives anew from a backup. Blocks; one thread. */
+/**
+ * Rebuilds archives from a backup or a tier. Events are written again with the fold's code, because roll files are
+ * sparse and change while open, and so aren't copied. Blocks; one thread.
+ */
 public final class Restore {
-    /** Events that a start needs beside those of the acceptance window, because ids can be ahead of the clock. */
+    /** Time before the acceptance window whose events a start needs too, because ids can be ahead of the clock. */
     private static final long SLACK_MS = 120_000;
 
-    /** Packed size from which a stream takes much memory while it is written. */
+    /**
+     * Packed size above which a stream counts as large. Large streams take much memory, so fewer are written at a time.
+     */
     private static final long LARGE_BYTES = 16 << 10;
 
-    /** Limits that every stored event keeps, whatever the server had. */
+    /** Limits that no stored event exceeds, whatever the server's settings were. */
     public static final Limits LIMITS = new Limits(Limits.EVENT_BYTES_CEILING, 256 << 20, 100_000, 1 << 30);
 
     private final ObjectStore store;
-    /** The newest record of each incarnation in the last listing. */
+    /** The newest record of each generation in the last listing. */
     private List<ObjectStore.Stored> newestRecords = List.of();
 
     private final Consumer<Restored> report;
@@ -73,20 +78,23 @@ public final class Restore {
     /** The ends of the archives that were written without any damage. */
     private final Map<StreamId, ArchiveCount> ends = new ConcurrentHashMap<>();
 
-    /** The streams that earlier runs have written. */
+    /** The streams that earlier calls of {@code run} have written. */
     private final Set<Backed> written = new LinkedHashSet<>();
 
-    /** The streams whose newest events may be among the damaged ones, so that nothing in their archives shows the loss. */
+    /**
+     * The streams whose newest events may be among the damaged ones. No later event in their archives would reveal that
+     * loss.
+     */
     private final Set<StreamId> withoutEnd = ConcurrentHashMap.newKeySet();
 
     private final List<String> leftOut = new ArrayList<>();
 
     /** The archives that {@link #open} has opened; null before that. */
     private @Nullable Archive opened;
-    /** Null if the archives get daily files. */
+    /** The data directory whose archives get long files; null if they get daily files. */
     private @Nullable DataDirectory longFilesIn;
 
-    /** The records that were read so far. An object never changes. */
+    /** A cache of the records that were read. It stays valid, because objects never change. */
     private final Map<ObjectStore.Stored, StreamRecord> stored = new ConcurrentHashMap<>();
 
     /**
@@ -95,7 +103,7 @@ public final class Restore {
      * @param events number of its events
      * @param last id of the last one; {@link Position#ZERO} if there is none
      * @param lost number of events that the backup should have and hasn't
-     * @param damage what couldn't be read, in words
+     * @param damage messages about the parts that couldn't be read
      */
     public record Restored(StreamId stream, long events, Position last, long lost, List<String> damage) {
         public Restored {
@@ -107,23 +115,27 @@ public final class Restore {
      * A stream in the store.
      *
      * @param pruned retention has removed the segments up to here
-     * @param needed nobody needs the events before
+     * @param needed events before this position needn't be restored
      */
     public record Backed(StreamRecord record, SegmentChain segments, Position pruned, Position needed) {}
 
-    /** @param report is told of each stream once that is complete */
+    /**
+     * @param report gets each stream once it is complete
+     */
     public Restore(ObjectStore store, Consumer<Restored> report) {
         this(store, report, Clock.system(), state -> {});
     }
 
-    /** @param progress is told every few seconds how far the work is, in words; on any thread */
+    /**
+     * @param progress gets a message about the progress every few seconds, on any thread
+     */
     public Restore(ObjectStore store, Consumer<Restored> report, Clock clock, Consumer<String> progress) {
         this.store = store;
         this.report = report;
         this.progress = new ProgressLog(clock, progress);
     }
 
-    /** A number that rises while the work gets on. Any thread. */
+    /** A number that rises while the restore makes progress. Any thread. */
     public long steps() {
         return steps.get();
     }
@@ -133,7 +145,7 @@ public final class Restore {
         progress.moved(state);
     }
 
-    /** True if the streams that were written are exactly those of a server that left a mark, and all are whole. */
+    /** True if the restored streams are exactly those of the server that wrote the marker, and none is damaged. */
     public boolean hasAllOf(StopMark mark) {
         return ends.size() == written.size() && mark.isOf(ends);
     }
@@ -144,9 +156,11 @@ public final class Restore {
     }
 
     /**
-     * The tombstones of the streams whose removal from the store hasn't ended. A stream was deleted too if the same owner, or a later one, has
-     * stored a newer stream under its name. Otherwise it would come back once the newer one is gone. Records that a backup has written don't
-     * count, because a backup keeps the events of deleted streams.
+     * The tombstones of the deleted streams whose objects aren't all removed from the store yet.
+     *
+     * <p>A stream also counts as deleted if the same owner, or a later one, has stored a newer stream under its name.
+     * Otherwise it would come back once the newer one is gone. Records that a backup has written don't count, because a
+     * backup keeps the events of deleted streams.
      */
     public List<StreamRecord> tombstones() {
         Set<StreamId> kept = records().stream().map(StreamRecord::id).collect(Collectors.toSet());
@@ -163,7 +177,7 @@ public final class Restore {
 
     private boolean replaces(ObjectStore.Stored newer, ObjectStore.Stored older) {
         StreamId stream = known(older).id();
-        // The shared queue of another data directory and the past of an adopted key aren't deleted by their successors.
+        // A successor doesn't delete the shared queue of another data directory, nor the old events of an adopted key.
         return !stream.name().isShared()
                 && !stream.generation().isAdopted()
                 && !known(newer).deleted()
@@ -213,7 +227,8 @@ public final class Restore {
                 wanted.remove(name);
             }
         }
-        // The stream of a journal may lie in the shared queue.
+        // A journal's stream may be young, and so have no folder. If there is a shared queue, all journals are
+        // restored.
         boolean hasQueue = wanted.contains(StreamName.SHARED_QUEUE);
         int count = run(
                 root,
@@ -250,7 +265,7 @@ public final class Restore {
         return Set.copyOf(withoutEnd);
     }
 
-    /** The members of spread streams that {@link #run(Path)} hasn't written, in words. */
+    /** A message for each member of a spread stream that {@link #run(Path)} has left out. */
     public List<String> leftOut() {
         return List.copyOf(leftOut);
     }
@@ -261,8 +276,8 @@ public final class Restore {
     }
 
     /**
-     * The same as below, for the next owner of a tier. The former one may still remove objects, so a run that fails begins again if its
-     * listing is outdated.
+     * Restores the newest events for the next owner of a tier. The previous owner may still be removing objects, so a
+     * failed run is repeated if its listing is outdated.
      */
     public int run(
             Path root, TierOwner owner, UnaryOperator<StreamRecord> present, ToLongFunction<StreamRecord> neededMs)
@@ -286,11 +301,11 @@ public final class Restore {
     }
 
     /**
-     * Writes the newest events of all streams that weren't deleted. To the archives, older events were removed. Another run into the
-     * same directory writes only the streams that have changed since.
+     * Writes the newest events of all streams that weren't deleted. The archives treat older events as pruned. Another
+     * run into the same directory writes only the streams that have changed since.
      *
-     * @param present gives the present record of a stream for the stored one, which may be older
-     * @param neededMs time before the last event whose events are needed; {@link Long#MAX_VALUE} for all events
+     * @param present maps a stored record, which may be outdated, to the stream's current one
+     * @param neededMs how far before a stream's last event the restore begins; {@link Long#MAX_VALUE} for all events
      * @return number of streams, without journals
      */
     public int run(
@@ -339,7 +354,7 @@ public final class Restore {
         return withoutJournals(all);
     }
 
-    /** Lets the archives have long files of the default size. They must be those of that directory. */
+    /** Makes the restore write long files of the default size. The archives must belong to {@code data}. */
     public void writeLongFilesIn(DataDirectory data) {
         longFilesIn = data;
     }
@@ -360,7 +375,7 @@ public final class Restore {
                 .count();
     }
 
-    /** Opens the streams that were written, for the server that will use them. A later run releases those that it writes anew. */
+    /** Opens the restored archives for the server that will use them. A later run closes those that it rewrites. */
     public void open(Archive archives) throws IOException {
         opened = archives;
         SideBySide.run(
@@ -379,7 +394,7 @@ public final class Restore {
         written.retainAll(present);
     }
 
-    /** A stream; for the shared queue also the index, which its reader makes. */
+    /** A stream's id. For the shared queue also the id of its index, which the queue's reader creates. */
     private static Stream<StreamId> withIndex(Backed stream) {
         StreamId id = stream.record().id();
         return id.name().isShared()
@@ -387,12 +402,12 @@ public final class Restore {
                 : Stream.of(id);
     }
 
-    /** The time before the end of a stream whose events a server needs to start. */
+    /** How far before a stream's end the events begin that a server needs for its start. */
     public static long neededMs(StreamSettings settings) {
         return settings.arrivesInOrder() ? 0 : settings.acceptanceWindowMs() + SLACK_MS;
     }
 
-    /** Removes what earlier runs have left unfinished, and what is outdated. */
+    /** Removes the folders that earlier runs have left unfinished, and those that are outdated. */
     private void removeUnwritten(Path root) throws IOException {
         Set<Path> good = written.stream()
                 .flatMap(Restore::withIndex)
@@ -407,7 +422,7 @@ public final class Restore {
         }
     }
 
-    /** The streams to restore: of each name the newest one, unless that was deleted. */
+    /** The streams to restore: for each name the newest generation that isn't deleted. */
     public List<Backed> streams(
             TierListing listing, UnaryOperator<StreamRecord> present, ToLongFunction<StreamRecord> neededMs)
             throws IOException {
@@ -443,7 +458,8 @@ public final class Restore {
                         SegmentChain.of(parts.getOrDefault(entry.getKey(), List.of()), listing.sameLiveLog());
                 Position begin = pruned.getOrDefault(entry.getKey(), Position.ZERO);
                 if (record.id().name().isJournal() && !begin.isBefore(all.through())) {
-                    // A backup has ended between the mark and the segment behind it.
+                    // A backup was interrupted after it stored a pruning marker, and before the segment that follows
+                    // the marker.
                     begin = markBelow(listing, entry.getKey(), all.through());
                 }
                 if (neededMs.applyAsLong(record) == Long.MAX_VALUE) {
@@ -463,8 +479,8 @@ public final class Restore {
     }
 
     /**
-     * The end of the first segments of a backup that have only erased events, and so count as pruned. The server removes such events, so the
-     * segment after them may begin with a hole. That is no loss if it lies below the horizon too.
+     * The end of a backup's leading segments that have only erased events, and so count as pruned. The server removes
+     * such events, so the next segment may begin with a hole. That hole is no loss if it lies below the horizon too.
      */
     private Position erasedThrough(StreamRecord record, SegmentChain segments) throws IOException {
         Position horizon = record.erasure().through();
@@ -481,13 +497,13 @@ public final class Restore {
         return Position.ZERO;
     }
 
-    /** A start needs the ordinals of the last acceptance window. */
+    /** True if an event lies in the stream's last acceptance window, whose ordinals a start needs. */
     private static boolean isInWindow(StreamRecord record, Position event, SegmentChain segments) {
         return record.settings().get(Setting.ACCEPTANCE_WINDOW) instanceof Long windowMs
                 && event.ms() > segments.through().ms() - windowMs;
     }
 
-    /** The beginning of a segment; null if that can't be read. */
+    /** The position and totals at the start of a segment; null if they can't be read. */
     static CopiedPages.@Nullable Start start(ObjectStore store, Part part) throws IOException {
         try {
             return CopiedPages.start(Segment.open(store, part.object()).block(0));
@@ -496,7 +512,7 @@ public final class Restore {
         }
     }
 
-    /** The highest mark of pruning below a position. */
+    /** The position of the highest pruning marker below {@code end}. */
     private static Position markBelow(TierListing listing, String folder, Position end) {
         return listing.objects().stream()
                 .filter(object -> object.name().startsWith(folder))
@@ -515,8 +531,8 @@ public final class Restore {
     }
 
     /**
-     * Writes an archive from a position on. Begins earlier if the first segment is damaged: only a good one tells what came before, and
-     * without that all older events would count as lost.
+     * Writes an archive from a position on. Begins earlier if the first segment is damaged: only an intact segment has
+     * the totals of the earlier events, and without these all older events would count as lost.
      */
     private Restored rebuild(Archive archives, Backed stream, Position needed, LongConsumer foldMs, IntConsumer taken)
             throws IOException {
@@ -541,7 +557,7 @@ public final class Restore {
     private Restored write(ArchiveRebuild archive, Backed stream, IntConsumer taken) throws IOException {
         List<String> damage = new ArrayList<>();
         try (archive) {
-            // What lies before the first wanted segment isn't missing.
+            // Events before the first wanted segment aren't missing.
             Position at = Position.max(stream.pruned(), stream.segments().skipped());
             for (Part next : stream.segments().parts()) {
                 if (next.range().after().isAfter(at)) {
@@ -568,9 +584,9 @@ public final class Restore {
     }
 
     /**
-     * Takes the needed part of a segment. Describes its damage; null if there is none.
+     * Writes the needed part of a segment to the archive. Returns a description of its damage; null if there is none.
      *
-     * @param taken is told the size of each block
+     * @param taken gets the size of each block
      * @throws IOException if the store fails, which says nothing about the segment
      */
     private @Nullable String take(Part part, Position needed, ArchiveRebuild archive, IntConsumer taken)

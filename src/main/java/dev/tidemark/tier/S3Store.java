@@ -41,12 +41,15 @@ import software.amazon.awssdk.services.s3.model.ListObjectsV2Response;
 import software.amazon.awssdk.services.s3.model.S3Exception;
 
 /**
- * Objects in a bucket of S3, or of a service that speaks like it. A call fails when the store has been silent for some time, however long a
- * slow line makes it take. The login comes from where the tools of AWS look: environment, {@code ~/.aws}, or the role of the machine. The
- * only class that knows the SDK of AWS.
+ * An object store in a bucket of S3, or of a compatible service. A call times out only when no bytes have moved for
+ * some time, so a slow connection doesn't fail it. Credentials come from the usual sources of AWS: the environment,
+ * {@code ~/.aws}, or the machine's role.
+ *
+ * <p>This is the only class that uses the AWS SDK. The SDK adds 9 MB, but it keeps up with the changing logins of
+ * machines and containers.
  */
 final class S3Store implements ObjectStore {
-    /** Longest time in which no byte of a request or its answer moves. */
+    /** Longest time in which no byte of a request or its response may move. */
     private static final Duration SILENCE_MAX = Duration.ofSeconds(20);
 
     private static final int TRIES_MAX = 3;
@@ -54,19 +57,25 @@ final class S3Store implements ObjectStore {
     private static final String KEPT_CONNECTIONS = "http.maxConnections";
 
     private static final Duration CONNECT_MAX = Duration.ofSeconds(5);
-    /** Most objects in one answer to a listing. */
+    /** Most objects in one page of a listing. */
     private static final int LISTED_MAX = 1_000;
 
-    /** One client for each service. Each has threads and a login of its own, and a node opens stores whenever it gets a shard. */
+    /**
+     * One client for each service. Clients are shared, because each has its own threads and credentials, and a node
+     * opens stores whenever it gets a shard.
+     */
     private static final Map<String, S3Client> CLIENTS = new ConcurrentHashMap<>();
 
-    /** The buckets whose last deletion has only hidden its object. All stores of a process in one bucket share that. */
+    /**
+     * The buckets that keep versions: their last deletion only added a delete marker. Shared by all stores of the
+     * process.
+     */
     private static final Set<String> VERSIONED = ConcurrentHashMap.newKeySet();
 
     private final StoreUrl url;
     private final Duration silenceMax;
 
-    /** Doesn't block: the first call makes the client. */
+    /** Doesn't block: the first call creates the client. */
     S3Store(StoreUrl url) {
         this(url, SILENCE_MAX);
     }
@@ -81,7 +90,7 @@ final class S3Store implements ObjectStore {
         try {
             var unused = client();
         } catch (RuntimeException metAgainByTheFirstRequest) {
-            // The request names the cause.
+            // The first request fails in the same way, and reports the cause.
         }
     }
 
@@ -98,7 +107,7 @@ final class S3Store implements ObjectStore {
                 .region(region())
                 .httpClient(new SilenceLimit(newHttpClient(), silenceMax, Clock.system()))
                 .credentialsProvider(DefaultCredentialsProvider.builder().build())
-                // Other stores than S3 itself refuse the newer checksums. All know Content-MD5.
+                // Stores other than S3 itself refuse the newer checksums. All accept Content-MD5.
                 .requestChecksumCalculation(RequestChecksumCalculation.WHEN_REQUIRED)
                 .responseChecksumValidation(ResponseChecksumValidation.WHEN_REQUIRED)
                 .forcePathStyle(url.pathStyle())
@@ -127,7 +136,10 @@ final class S3Store implements ObjectStore {
         return VERSIONED.contains(url.serviceAndBucket());
     }
 
-    /** The region of the URL or of the environment. Most other services have none, and take the first region of AWS in a signature. */
+    /**
+     * The region of the URL or of the environment. Most other services have no regions, and accept {@code us-east-1} in
+     * a signature.
+     */
     private Region region() {
         if (url.region() != null) {
             return Region.of(url.region());
@@ -180,7 +192,10 @@ final class S3Store implements ObjectStore {
                         RequestBody.fromFile(content)));
     }
 
-    /** Within one service, the bytes stay there. If the service refuses that, they pass this machine. */
+    /**
+     * Copies inside the service if both stores belong to the same one. Otherwise, or if the service refuses, the bytes
+     * pass through this machine.
+     */
     @Override
     public void copy(ObjectStore from, Stored object, String name, Path scratch) throws IOException {
         if (!(from instanceof S3Store other && url.hasServiceOf(other.url) && copiedInside(other.url, object, name))) {
@@ -200,7 +215,7 @@ final class S3Store implements ObjectStore {
             if (result != null && result.eTag() != null) {
                 return true;
             }
-            // A service that can't copy took the request for a put, and stored its empty body.
+            // A service that can't copy has treated the request as a put, and stored its empty body.
             delete(name);
             return false;
         } catch (Refused e) {
@@ -232,7 +247,7 @@ final class S3Store implements ObjectStore {
         List<Stored> objects = new ArrayList<>();
         String token = null;
         boolean more = true;
-        // A page may be empty though more follow, where many objects were deleted.
+        // Where many objects were deleted, a page may be empty although more follow.
         while (more) {
             String from = token;
             ListObjectsV2Response page = call(
@@ -267,7 +282,7 @@ final class S3Store implements ObjectStore {
                         ? VERSIONED.add(url.serviceAndBucket())
                         : VERSIONED.remove(url.serviceAndBucket());
             } catch (S3Exception e) {
-                // Google Cloud Storage answers so if the object is gone already.
+                // Google Cloud Storage responds with 404 if the object is gone already.
                 if (e.statusCode() == 404 && !code(e).equals("NoSuchBucket")) {
                     return false;
                 }
@@ -282,8 +297,8 @@ final class S3Store implements ObjectStore {
     }
 
     /**
-     * Ends a request whose body the store has stopped taking. An upload that moves may take any time. The socket's own timeout does the same for
-     * answers, but doesn't cover writes. Any thread.
+     * Aborts a request whose body the store has stopped reading. An upload that makes progress may take any time. The
+     * socket's own timeout does this for responses, but doesn't cover writes. Any thread.
      */
     private static final class SilenceLimit implements SdkHttpClient {
         private final SdkHttpClient client;
@@ -314,7 +329,7 @@ final class S3Store implements ObjectStore {
             private volatile long movedNs;
             private volatile boolean ended;
             private volatile boolean silent;
-            /** Fails when the next look is due. Completing it frees the timer. */
+            /** A timer that fails when the next check is due. Completing the future cancels it. */
             private volatile CompletableFuture<Boolean> alarm = new CompletableFuture<>();
 
             Upload(HttpExecuteRequest plain, ContentStreamProvider body) {

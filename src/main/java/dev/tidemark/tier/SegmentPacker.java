@@ -9,13 +9,13 @@ import java.util.Arrays;
 import java.util.List;
 
 /**
- * Packs what an archive has above a position into a segment. The bytes come piece by piece, so memory stays flat. Blocks; one thread at a
- * time.
+ * Packs an archive's events after a position into a segment. The bytes are produced one block at a time, so little
+ * memory is needed. Blocks; one thread at a time.
  */
 public final class SegmentPacker {
     /** Size of a block, unpacked. */
     private static final int BLOCK_BYTES = 256 << 10;
-    /** Size that ends a segment, unpacked. */
+    /** Unpacked size at which a segment is full. */
     private static final long SEGMENT_BYTES = 32 << 20;
 
     private static final byte[] NOTHING = {};
@@ -33,7 +33,9 @@ public final class SegmentPacker {
         this(copy, StreamObjects.EPOCH);
     }
 
-    /** @param epoch counts the owners of the stream */
+    /**
+     * @param epoch the number of the tier's owner that writes the segment
+     */
     public SegmentPacker(ArchiveCopy copy, long epoch) {
         this.copy = copy;
         this.epoch = epoch;
@@ -44,7 +46,7 @@ public final class SegmentPacker {
         return blocks.isEmpty() ? Position.ZERO : blocks.get(blocks.size() - 1).last();
     }
 
-    /** The {@link StoredFormat} of what was packed. */
+    /** The {@link StoredFormat} that the packed bytes need. */
     public int format() {
         return hasBlocks ? StoredFormat.BLOCKS : 1;
     }
@@ -54,12 +56,17 @@ public final class SegmentPacker {
         return unpacked >= SEGMENT_BYTES;
     }
 
-    /** The same as {@code Segment.checkpointBytes}, after the last piece. */
+    /**
+     * The value of {@code Segment.checkpointBytes} for this segment; valid once {@link #next} has returned all bytes.
+     */
     public long checkpointBytes() {
         return checkpointBytes;
     }
 
-    /** The next bytes; none at the end. A segment without any bytes means that nothing was archived above the position. */
+    /**
+     * The segment's next bytes; empty at its end. If the first call returns no bytes, nothing is archived after the
+     * position.
+     */
     public byte[] next() {
         if (ended) {
             return NOTHING;

@@ -12,9 +12,11 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
 
-/** Does the same work for many streams, several at a time, because most of that time is spent waiting for the store. */
+/** Runs the same work for many streams in parallel, because most of its time is spent waiting for the store. */
 public final class SideBySide {
-    /** Number of requests under way. At 30 ms each, that makes 2,000 a second; S3 allows 3,500 writes below one prefix. */
+    /**
+     * Number of concurrent requests. At 30 ms each, that makes 2,000 a second; S3 allows 3,500 writes below one prefix.
+     */
     public static final int THREADS = 64;
 
     /** Number of large elements at a time. These take memory, disk and bandwidth, and gain little from more. */
@@ -27,15 +29,15 @@ public final class SideBySide {
         R on(T element) throws IOException;
     }
 
-    /** The same as below, for small elements. */
+    /** Runs the work as if all elements were small. */
     public static <T, R> void run(ObjectStore store, Collection<T> elements, Work<T, R> work, Consumer<R> results)
             throws IOException {
         run(store, elements, element -> false, work, results);
     }
 
     /**
-     * Hands the results to {@code results}, in order and on the caller's thread. After a failure no more work begins. Nothing runs any more
-     * when this returns or throws.
+     * Runs the work for each element, and passes the results to {@code results}, in order and on the caller's thread.
+     * After a failure no more work begins. Nothing is still running when this method returns or throws.
      */
     public static <T, R> void run(
             ObjectStore store, Collection<T> elements, Predicate<T> isLarge, Work<T, R> work, Consumer<R> results)

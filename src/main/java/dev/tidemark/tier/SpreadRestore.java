@@ -23,11 +23,12 @@ import java.util.function.UnaryOperator;
 import org.slf4j.LoggerFactory;
 
 /**
- * Makes one stream with k stripes of the k members in a backup. Each member is first restored as any stream is, which turns its damage into
- * losses. These archives are then merged and removed. Blocks; one thread, and one stream.
+ * Restores the k members of a spread stream in a backup as one stream with k stripes. Each member is first restored
+ * like any stream, which turns its damage into losses. These archives are then merged and removed. Blocks; one thread,
+ * and one stream.
  */
 final class SpreadRestore {
-    /** No stream's folder has this name. */
+    /** The temporary folder for the members' archives. No stream's folder has this name. */
     private static final String SCRATCH = "!members";
 
     private final ObjectStore store;
@@ -84,7 +85,7 @@ final class SpreadRestore {
         if (last.isBefore(atCut.last())) {
             losses.add(new Gap(last, atCut.last(), Gap.Reason.LOST));
         }
-        // The archive has a loss if a later event has come since the cut.
+        // If an event has followed a loss since the cut, the archive has that loss already.
         atCut.losses().stream().filter(loss -> !last.isAfter(loss.to())).forEach(losses::add);
         return new ArchiveMerge.Member(archive, losses);
     }

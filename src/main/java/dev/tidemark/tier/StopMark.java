@@ -11,14 +11,15 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A server's word that the tier has every event that it acknowledged, and that it takes no more. The mark is the content of a last claim
- * ({@link TierOwner#leave}). So it ends with the claim of any next owner, also of one that knows no marks.
+ * The marker of a clean stop. It states that the tier has every event that a server acknowledged, and that the server
+ * accepts no more. The marker is the content of a last claim ({@link TierOwner#leave}). So the claim of any next owner
+ * invalidates it, even if that owner's version knows no markers.
  *
  * <pre>
  * {"ends":"0b1f…","reservation":"{\"format\":1,\"high_ms\":…}"}
  * </pre>
  *
- * @param ends digest of the ends of all archives. A start believes the mark only if the archives that it has restored end in the same way.
+ * @param ends digest of the ends of all archives. A start trusts the marker only if the archives that it has restored end in the same way.
  * @param reservation the text of the server's reservation of ids
  */
 public record StopMark(String ends, String reservation) {
@@ -26,7 +27,7 @@ public record StopMark(String ends, String reservation) {
         return new StopMark(digest(archives), reservation);
     }
 
-    /** True if these are the archives of the server that stopped: none more, none less, and none shorter. */
+    /** True if these are exactly the archives of the server that stopped, with the same ends. */
     public boolean isOf(Map<StreamId, ArchiveCount> archives) {
         return ends.equals(digest(archives));
     }
@@ -41,7 +42,10 @@ public record StopMark(String ends, String reservation) {
         return UUID.nameUUIDFromBytes(lines.getBytes(StandardCharsets.UTF_8)).toString();
     }
 
-    /** A loss at the end of an adopted stream is in its record, not in the copy of its archive. */
+    /**
+     * The number of lost events for the digest. It is 0 for an adopted stream, because a loss at its end is in its
+     * record, and not in the copy of its archive.
+     */
     private static long lost(StreamId stream, ArchiveCount count) {
         return stream.generation().isAdopted() ? 0 : count.lost();
     }
@@ -55,7 +59,7 @@ public record StopMark(String ends, String reservation) {
                 + "\n";
     }
 
-    /** Null if the text is damaged. */
+    /** Parses the content of a claim; null if the text is damaged. */
     static @Nullable StopMark parse(String text) {
         try {
             JsonObject json = new JsonObject(text);

@@ -7,9 +7,9 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * Tries each request that the tier needs of a store, on a small object below {@code trial/}.
+ * Tests whether a store supports each request that the tier needs, on a small object below {@code trial/}.
  *
- * @param missing the requests that the store refuses or answers wrongly, in words
+ * @param missing a message for each request that the store refuses, or responds to wrongly
  * @param isUsable true if events can be stored and read back; at most deletions fail
  */
 public record StoreTrial(List<String> missing, boolean isUsable) {
@@ -23,11 +23,11 @@ public record StoreTrial(List<String> missing, boolean isUsable) {
     }
 
     /**
-     * Blocks.
+     * Runs the test. Blocks.
      *
      * @param id id of the data directory, so that servers don't disturb each other
      * @param data the data directory
-     * @throws IOException if the store is away, which tells nothing about what it can do
+     * @throws IOException if the store is unreachable, which says nothing about what it supports
      */
     public static StoreTrial of(ObjectStore store, String id, Path data) throws IOException {
         String name = FOLDER + id;
@@ -59,7 +59,7 @@ public record StoreTrial(List<String> missing, boolean isUsable) {
     }
 
     private interface Request {
-        /** True if the answer is right. */
+        /** Sends the request. True if the response is correct. */
         boolean run() throws IOException;
     }
 
@@ -75,7 +75,7 @@ public record StoreTrial(List<String> missing, boolean isUsable) {
         return false;
     }
 
-    /** The findings, in words; empty if nothing is missing. */
+    /** A warning that lists the missing requests; empty if there are none. */
     public String warning() {
         return missing.isEmpty() ? "" : "the store lacks requests that the tier needs: " + String.join(", ", missing);
     }

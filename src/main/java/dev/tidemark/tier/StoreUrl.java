@@ -37,7 +37,7 @@ public record StoreUrl(
         @Nullable URI endpoint,
         boolean pathStyle,
         @Nullable Path ca) {
-    /** The allowed form, in words. */
+    /** The allowed form of a URL, for error messages. */
     public static final String FORM =
             "file:///path, or s3://bucket/prefix with region=…, endpoint=https://…, path_style=true and ca=FILE after a ? as needed";
 
@@ -80,7 +80,7 @@ public record StoreUrl(
     }
 
     /**
-     * The store that a command names: by a directory, or by a URL as {@code tier.url} takes it.
+     * Opens the store that a command's argument names: a directory, or a URL as {@code tier.url} takes it.
      *
      * @throws IllegalArgumentException saying what is wrong with a URL
      */
@@ -114,7 +114,10 @@ public record StoreUrl(
         return store.replaceAll("/+$", "") + "/" + folder + url.substring(store.length());
     }
 
-    /** The address in one spelling, whatever the order of its options and the slashes at its end. The authorities are no part of it. */
+    /**
+     * The address in a canonical form, whatever the order of its options and its trailing slashes. The option {@code
+     * ca} is left out.
+     */
     public String normalized() {
         if (directory != null) {
             return directory.normalize().toUri().toString().replaceAll("(?<=[^/])/$", "");
@@ -159,7 +162,10 @@ public record StoreUrl(
                 : real(parent).resolve(path.getFileName()).normalize();
     }
 
-    /** A warning if the last deletion of this process has shown that the bucket keeps deleted objects; else empty. Any thread. */
+    /**
+     * A warning if this process's last deletion has shown that the bucket keeps deleted objects; otherwise empty. Any
+     * thread.
+     */
     public String warning() {
         return directory == null && S3Store.keepsVersions(this)
                 ? "the bucket '" + bucket
@@ -168,12 +174,12 @@ public record StoreUrl(
                 : "";
     }
 
-    /** The store. Nothing is asked yet. */
+    /** Creates the store, without sending a request. */
     public ObjectStore open() {
         return directory == null ? new S3Store(this) : new DirectoryStore(directory);
     }
 
-    /** The MD5 of a file, as the header Content-MD5 wants it. */
+    /** The MD5 of a file in Base64, for the header Content-MD5. */
     static String md5(Path file) throws IOException {
         try (InputStream in = Files.newInputStream(file)) {
             MessageDigest md5 = MessageDigest.getInstance("MD5");

@@ -29,28 +29,31 @@ import org.jspecify.annotations.Nullable;
  * @param folder start of all names, up to and with the generation and a slash
  */
 public record StreamObjects(String folder) {
-    /** Start of the names of all streams. */
+    /** The prefix of the objects of all streams. */
     public static final String ROOT = "s/";
-    /** The epoch of a stream that was never kept by a cluster. */
+    /** The epoch in the names of objects that no owner of a tier has numbered, as in a backup. */
     public static final long EPOCH = 0;
 
     private static final Pattern NAME = Pattern.compile("(s/[^/]+/[^/]+/)(stream|log|pruned|cut)/.*");
     private static final Pattern SEGMENT = Pattern.compile(
             ".*/log/[\\d-]+/(\\d{13,19})-(\\d{20})_(\\d{13,19})-(\\d{20})_(\\d{10})(?:_(\\d{1,18}))?\\.seg");
     private static final Pattern PRUNED = Pattern.compile(".*/pruned/(\\d{13,19})-(\\d{20})");
-    /** The last millisecond of the year 9999. Later ids, which adopted streams can have, have the name of its day. */
+    /**
+     * The last millisecond of the year 9999. Adopted streams can have later ids, whose segments go into that day's
+     * folder.
+     */
     private static final long LAST_MS = 253_402_300_799_999L;
 
     private static final String QUEUE = folderOf(StreamName.SHARED_QUEUE);
 
-    /** Start of the names of all collections' checkpoints. */
+    /** The prefix of the objects of all collections' checkpoints. */
     static final String CHECKPOINTS = ROOT + "!1fcollect!2f";
 
     public static StreamObjects of(StreamId stream) {
         return new StreamObjects(folderOf(stream.name()) + stream.generation() + "/");
     }
 
-    /** Start of the names of all generations of a stream. */
+    /** The prefix of the objects of all generations of a stream. */
     static String folderOf(StreamName stream) {
         return ROOT + stream.diskName().replace('%', '!').replace('~', '!') + "/";
     }
@@ -60,7 +63,7 @@ public record StreamObjects(String folder) {
         return name.startsWith(QUEUE);
     }
 
-    /** The objects that a name belongs to; null if it is the name of something else. */
+    /** The stream that an object's name belongs to; null if the object is no part of a stream. */
     public static @Nullable StreamObjects owning(String name) {
         Matcher parts = NAME.matcher(name);
         return parts.matches() ? new StreamObjects(parts.group(1)) : null;
@@ -76,12 +79,16 @@ public record StreamObjects(String folder) {
         return name.endsWith(".json");
     }
 
-    /** @param n counts the records of an epoch, from 0 */
+    /**
+     * The name of a record.
+     *
+     * @param n counts the records of an epoch, from 0
+     */
     public String record(long epoch, long n) {
         return folder + "stream/" + number(epoch) + "-" + number(n) + ".json";
     }
 
-    /** The name of the record that takes the place of the newest one, which is null if there is none. */
+    /** The name for the record that follows {@code newest}, which is null if there is no record yet. */
     public String recordAfter(@Nullable String newest, long epoch) {
         String start = folder + "stream/" + number(epoch) + "-";
         if (newest == null || !newest.startsWith(start)) {
@@ -91,12 +98,12 @@ public record StreamObjects(String folder) {
         return record(epoch, Long.parseLong(n) + 1);
     }
 
-    /** A number of an epoch or a record, as it stands in names. */
+    /** Formats the number of an epoch or a record for a name. */
     static String number(long n) {
         return String.format(Locale.ROOT, "%010d", n);
     }
 
-    /** The start of a name, up to and with its last slash. */
+    /** The folder of an object: its name up to and including the last slash. */
     public static String folderOf(String name) {
         return name.substring(0, name.lastIndexOf('/') + 1);
     }
@@ -115,7 +122,7 @@ public record StreamObjects(String folder) {
                 + (range.stamp == 0 ? "" : "_" + range.stamp) + ".seg";
     }
 
-    /** Start of the names that {@link #pruned(Position)} makes. */
+    /** The prefix of the stream's pruning markers, which {@link #pruned(Position)} names. */
     public String pruned() {
         return folder + "pruned/";
     }
@@ -124,7 +131,7 @@ public record StreamObjects(String folder) {
         return pruned() + text(through);
     }
 
-    /** The position in a name that {@link #pruned} made; {@link Position#ZERO} if it is another one. */
+    /** The position in the name of a pruning marker; {@link Position#ZERO} for any other name. */
     public static Position prunedThrough(String name) {
         Matcher parts = PRUNED.matcher(name);
         return parts.matches()
@@ -137,12 +144,13 @@ public record StreamObjects(String folder) {
     }
 
     /**
-     * The events of a segment, as its name tells.
+     * The range of a segment's events, as its name encodes it.
      *
-     * @param after ids are above it
+     * @param after all ids are above this position
      * @param through the last id
-     * @param epoch counts the owners of the stream
-     * @param stamp that of the newest erasure for which the segment has blanks; 0 if it has none. It follows the epoch in the name
+     * @param epoch the number of the owner that stored the segment
+     * @param stamp the stamp of the newest erasure for which the segment has blanks; 0 if it has none. It follows the
+     *     epoch in the name
      */
     public record Range(Position after, Position through, long epoch, long stamp) {
         public Range(Position after, Position through, long epoch) {

@@ -10,16 +10,21 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The claim in the tier under which a shard's owner serves: its own, or that of an owner that has ended. Any later owner stores a higher claim
- * before it serves, unless this one has ended too.
+ * The claim in the tier under which a shard's owner serves: its own claim, or that of a previous owner that has ended.
+ * A later owner must store a higher claim before it serves, unless this owner has ended too. So a listing of the claims
+ * shows whether the term is over.
  *
  * @param claim the name of that claim
- * @param heirs the servers that have continued the term. Each tries to store a claim, and may have died without hearing of its success
+ * @param heirs the servers that have continued the term. Each tries to store a claim of its own, and may have died
+ *     without learning that it succeeded
  */
 public record Term(String claim, List<String> heirs) {
     private static final Logger LOG = LoggerFactory.getLogger(Term.class);
 
-    /** An older heir's claim is taken for a successor's, which costs one more start. */
+    /**
+     * Most heirs that are remembered. The claim of an older one is mistaken for a successor's, which costs one more
+     * start.
+     */
     private static final int HEIRS_MAX = 8;
 
     /** The same term, continued by the owner with this epoch and data directory. */
@@ -46,7 +51,7 @@ public record Term(String claim, List<String> heirs) {
     }
 
     private boolean isOver(List<ObjectStore.Stored> listing) throws IOException {
-        // Only a later owner can have begun a format that we don't read.
+        // Only a later owner can have begun a format that this version doesn't read.
         if (FormatMark.formatOf(listing) > StoredFormat.newest()) {
             return true;
         }
@@ -63,12 +68,12 @@ public record Term(String claim, List<String> heirs) {
         return TierOwner.epochOf(other) >= least && !server.equals(serverOf(claim)) && !heirs.contains(server);
     }
 
-    /** The things that a listing shows besides the claims. */
+    /** The store's format and the newest copy of the reservation, which a listing of the claims shows too. */
     public record Listed(int format, ReservationCopy copy) {}
 
     /**
-     * Lists the claims. Each request before that counts only if this succeeds: of two owners that store something and then list, at least one
-     * sees the other. Blocks.
+     * Lists the claims, to confirm that the term isn't over. Earlier writes count only if this succeeds: of two owners
+     * that each store an object and then list, at least one sees the other. Blocks.
      *
      * @throws IOException also if the term is over
      */
@@ -109,7 +114,10 @@ public record Term(String claim, List<String> heirs) {
         }
     }
 
-    /** A server stores further claims; see {@link TierOwner#fixEnds}. */
+    /**
+     * The part of a claim's name that identifies its server. One server may store several claims; see {@link
+     * TierOwner#fixEnds}.
+     */
     private static String serverOf(String claim) {
         return claim.substring(claim.indexOf('_') + 1);
     }

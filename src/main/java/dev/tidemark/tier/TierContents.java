@@ -19,7 +19,8 @@ import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The parts of a tier that count, for somebody who copies it and doesn't own it. Calls block, and change nothing.
+ * The objects of a tier that a start would use, for a process that copies the tier and doesn't own it. Calls block, and
+ * change nothing.
  *
  * @param claims the claims of the owners, oldest first. They were listed before the streams.
  * @param streams the streams that a start from this tier would have
@@ -28,15 +29,19 @@ public record TierContents(List<Stored> claims, List<Held> streams) {
     /**
      * A stream in a tier.
      *
-     * @param objects its newest record, the mark of retention, and the segments that count
-     * @param newest the last one of these segments; null if there is none
+     * @param objects its newest record, its newest pruning marker, and the segments that a start would use
+     * @param newest the last of these segments; null if there is none
      */
     public record Held(
             StreamRecord record,
             List<Stored> objects,
             @Nullable Stored newest) {}
 
-    /** @throws IOException also if the tier has a newer format, or if its owner removes an object meanwhile */
+    /**
+     * Lists a tier.
+     *
+     * @throws IOException also if the tier has a newer format, or if its owner removes an object meanwhile
+     */
     public static TierContents of(ObjectStore store) throws IOException {
         List<Stored> claims = claims(store);
         TierListing listing = TierListing.of(store, false);
@@ -75,17 +80,17 @@ public record TierContents(List<Stored> claims, List<Held> streams) {
                         && !FormatMark.checked(store.list("cluster/")).isEmpty());
     }
 
-    /** Name of the claim that counts; empty if no server has used the tier. */
+    /** The name of the newest claim; empty if no server has used the tier. */
     public String claim() {
         return TierOwner.last(claims);
     }
 
-    /** The mark of the last owner; null if that still runs, or didn't stop cleanly. */
+    /** The last owner's marker of a clean stop; null if that owner still runs, or didn't stop cleanly. */
     public @Nullable StopMark mark(ObjectStore store) throws IOException {
         return TierOwner.markIn(store, claims);
     }
 
-    /** The ends of the streams as their newest segments tell them, with as much detail as a {@link StopMark} needs. */
+    /** The ends of the streams according to their newest segments, with as much detail as a {@link StopMark} needs. */
     public Map<StreamId, ArchiveCount> ends(ObjectStore store) throws IOException {
         Map<StreamId, ArchiveCount> ends = new HashMap<>();
         SideBySide.run(
@@ -105,7 +110,7 @@ public record TierContents(List<Stored> claims, List<Held> streams) {
             long lost = ArchiveCopy.lost(segment.end());
             return new ArchiveCount(segment.through(), Map.of(0, new StripeCount(lost, 0, 0, lost, 0)), 0);
         } catch (SegmentCodec.Damaged e) {
-            // No mark fits this end.
+            // An end that matches no marker of a clean stop.
             return new ArchiveCount(Position.MAX, Map.of(), 0);
         }
     }

@@ -21,9 +21,11 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * A server's claim to a tier. Owners are counted: each has an object <code>owner/&lt;epoch&gt;_&lt;server&gt;</code>, and the highest name
- * counts. A new owner stores its claim before it lists anything else. So it finds every object that its predecessor stored before a
- * successful {@link #check}. A server that stops with everything copied adds a last claim, which holds a {@link StopMark}. Calls block; one
+ * A server's ownership of a tier. Each owner stores a numbered <i>claim</i>, the object
+ * <code>owner/&lt;epoch&gt;_&lt;server&gt;</code>, and the highest name wins. A new owner stores its claim before it
+ * lists anything else. So it finds every object that its predecessor stored before a successful {@link #check}.
+ *
+ * <p>A server that stops with everything uploaded adds a last claim, which holds a {@link StopMark}. Calls block; one
  * thread at a time.
  */
 public final class TierOwner {
@@ -31,13 +33,19 @@ public final class TierOwner {
     static final String OWNERS = "owner/";
     private static final Pattern APPOINTED = Pattern.compile(OWNERS + "\\d+_(\\d{19})-.*");
 
-    /** Stands for the server in the claim of a {@link StopMark}. It sorts below every id, so a real claim of the same epoch wins. */
+    /**
+     * Replaces the server's id in the name of a {@link StopMark}'s claim. It sorts below every id, so a real claim of
+     * the same epoch wins.
+     */
     static final String STOPPED = "-stopped";
 
-    /** File in the data directory with the id under which a single server has owned a tier. Its claim there is removed some day. */
+    /**
+     * A file in the data directory with the id under which a single server has owned a tier. It outlasts the claim,
+     * which later owners remove.
+     */
     private static final String OWNED = "tier-owner";
 
-    /** Number of claims that stay, for people who look into a failure, and for the {@link EndsAfterLoss}. */
+    /** Number of the newest claims that are kept, for troubleshooting and for the {@link EndsAfterLoss}. */
     static final int CLAIMS_KEPT = 8;
 
     /** The content of an ordinary claim. */
@@ -48,13 +56,13 @@ public final class TierOwner {
     private final Path data;
     private final long shardEpoch;
 
-    /** Name of our object; empty before {@link #begin}. */
+    /** The name of this server's claim; empty until one is stored. */
     private volatile String name = "";
 
     /** The listing that the archives were restored from, until uploads begin. */
     private @Nullable TierListing restored;
 
-    /** The claims at the last look, oldest first. */
+    /** The claims that {@link #newest} has last listed, oldest first. */
     private List<ObjectStore.Stored> claims = List.of();
 
     private ReservationCopy copy = ReservationCopy.NONE;
@@ -81,7 +89,7 @@ public final class TierOwner {
         return isAppointed() ? appointed(shardEpoch, id) : id;
     }
 
-    /** The end of the names of a shard's claims. */
+    /** The part of a claim's name that identifies a shard's server. */
     static String appointed(long shardEpoch, String id) {
         return String.format(Locale.ROOT, "%019d-%s", shardEpoch, id);
     }
@@ -91,7 +99,7 @@ public final class TierOwner {
         return new Term(name, List.of());
     }
 
-    /** True if a cluster has chosen this owner and given it an epoch. A single server chooses itself. */
+    /** True if a cluster has chosen this owner and assigned it an epoch. False for a single server. */
     public boolean isAppointed() {
         return shardEpoch > 0;
     }
@@ -110,12 +118,17 @@ public final class TierOwner {
         return fenced;
     }
 
-    /** True if the last {@link #check} didn't find our claim. Nothing that was uploaded can be relied on then. Any thread. */
+    /**
+     * True if the last {@link #check} didn't find this server's claim. Its uploads may be gone too then. Any thread.
+     */
     public boolean isClaimGone() {
         return claimIsGone;
     }
 
-    /** The newest event of a folder that this data directory, or a copy of it, has uploaded. Comes after {@link #newest}. */
+    /**
+     * The newest event in the streams' folders that this data directory, or a copy of it, has uploaded. Call {@link
+     * #newest} first.
+     */
     public Position newestUploaded(TierListing listing) {
         long othersEpoch = claims.stream()
                 .map(ObjectStore.Stored::name)
@@ -142,13 +155,16 @@ public final class TierOwner {
         return generation != null && !generation.isAdopted() && !StreamObjects.isOfQueue(segment);
     }
 
-    /** Lists the tier for a restore. Uploads go on from the same listing, so that a segment that arrives late can't put S above W. */
+    /**
+     * Lists the tier for a restore. Uploads continue from the same listing, so that a late segment can't put the
+     * uploaded position above the watermark.
+     */
     public TierListing listForRestore() throws IOException {
         restored = list();
         return restored;
     }
 
-    /** The listing that uploads go on from. */
+    /** The listing that uploads continue from: that of the restore if there was one, and otherwise a new one. */
     public TierListing listForUploads() throws IOException {
         TierListing listing = restored == null ? list() : restored;
         restored = null;
@@ -164,7 +180,10 @@ public final class TierOwner {
         return new TierListing(byLate.getOrDefault(false, List.of()), all.sameLiveLog());
     }
 
-    /** The newest ends among the claims that are kept. They are void if a successor took the same number, and so never saw them. */
+    /**
+     * The newest {@link EndsAfterLoss} among the kept claims. Ends don't count if a successor's claim has the same
+     * number, because that successor never saw them.
+     */
     static EndsAfterLoss fixedEnds(ObjectStore store, List<ObjectStore.Stored> claims) throws IOException {
         long laterEpoch = 0;
         for (int i = claims.size() - 1; i >= Math.max(0, claims.size() - CLAIMS_KEPT); i--) {
@@ -179,8 +198,8 @@ public final class TierOwner {
     }
 
     /**
-     * Stores a further claim with the {@link EndsAfterLoss} of the restored archives. Comes before any upload. The shard must have been ours in
-     * Redis after {@link #succeed}, or this claim could outbid a successor's.
+     * Stores a further claim with the {@link EndsAfterLoss} of the restored archives. Call it before any upload. Redis
+     * must have confirmed the ownership after {@link #succeed}, or this claim could override a successor's.
      *
      * @param ofAllFolders see {@link EndsAfterLoss}
      */
@@ -192,7 +211,7 @@ public final class TierOwner {
         check();
     }
 
-    /** The claim that counts now; empty if no server has ever used the store. */
+    /** Lists the claims, and returns the name of the newest; empty if no server has ever used the store. */
     public String newest() throws IOException {
         List<ObjectStore.Stored> listing = store.list(OWNERS);
         claims = claimsIn(listing);
@@ -205,12 +224,12 @@ public final class TierOwner {
         return copy;
     }
 
-    /** True if the claim that {@link #newest} has found ends the last term, so that no owner serves. */
+    /** True if the claim that {@link #newest} has found marks a clean stop, so that no owner serves. */
     public boolean isNewestAStop() {
         return last(claims).endsWith(STOPPED);
     }
 
-    /** True if the claim that {@link #newest} has found is one of this server. */
+    /** True if the claim that {@link #newest} has found belongs to this server. */
     public boolean isNewestOurs() {
         return last(claims).endsWith("_" + server);
     }
@@ -221,8 +240,9 @@ public final class TierOwner {
     }
 
     /**
-     * True if a later server has claimed the tier. The shard's epochs decide only until we have a claim, because they can begin anew after a
-     * loss of Redis. Changes nothing; any thread.
+     * True if a later server has claimed the tier. Until this server has a claim, the shard's epochs are compared.
+     * After that the claims are, because a shard's epochs can restart after a loss of Redis. Changes nothing; any
+     * thread.
      */
     public boolean hasSuccessor() throws IOException {
         List<ObjectStore.Stored> listing = store.list(OWNERS);
@@ -259,7 +279,7 @@ public final class TierOwner {
         return claims.isEmpty() ? "" : claims.get(claims.size() - 1).name();
     }
 
-    /** Stores our claim as the successor of another one, from {@link #newest}. */
+    /** Stores this server's claim, with the number after that of {@code newest}, the result of {@link #newest}. */
     public void succeed(String newest) throws IOException {
         name = after(newest, server);
         store.putText(name, EMPTY, data.resolve("owner.part"));
@@ -270,9 +290,10 @@ public final class TierOwner {
     }
 
     /**
-     * Ends our claim with a mark. The next start must store a new claim then, even that of an older release on this data directory.
+     * Ends this server's ownership with the marker of a clean stop. The next start must then store a new claim, even a
+     * start of an older release on this data directory.
      *
-     * @throws IOException if the tier isn't ours any more
+     * @throws IOException if another server owns the tier by now
      */
     public void leave(StopMark mark) throws IOException {
         String newest = newest();
@@ -282,14 +303,17 @@ public final class TierOwner {
         store.putText(after(name, server(STOPPED)), mark.format(), data.resolve("owner.part"));
     }
 
-    /** The mark in the last one of some claims; null if there is none. */
+    /** The marker of a clean stop in the last of these claims; null if there is none. */
     static @Nullable StopMark markIn(ObjectStore store, List<ObjectStore.Stored> claims) throws IOException {
         return last(claims).endsWith(STOPPED)
                 ? StopMark.parse(StreamObjects.text(store, claims.get(claims.size() - 1)))
                 : null;
     }
 
-    /** The mark in the claim that {@link #newest} has found; null if there is none, or if the restored archives aren't those of the mark. */
+    /**
+     * The marker of a clean stop in the claim that {@link #newest} has found. Null if there is none, or if the restored
+     * archives don't match it.
+     */
     public @Nullable StopMark newestMark(Predicate<StopMark> isWhole) throws IOException {
         StopMark mark = markIn(store, claims);
         if (mark == null || isWhole.test(mark)) {
@@ -300,8 +324,9 @@ public final class TierOwner {
     }
 
     /**
-     * The {@link #newestMark} for a single server on a new data directory. Our claim ends the mark before any client comes. If the process
-     * ends in between, the next start announces a possible loss.
+     * Takes the {@link #newestMark} for a single server on a new data directory, and stores a claim. That claim
+     * invalidates the marker before any client is served. If the process ends in between, the next start reports a
+     * possible loss.
      */
     public @Nullable StopMark inherit(Predicate<StopMark> isWhole) throws IOException {
         String newest = newest();
@@ -313,8 +338,9 @@ public final class TierOwner {
     }
 
     /**
-     * Returns our epoch. A single server stores a new claim at each start, which outbids a mark of its last stop that is still on its way. A
-     * shard's server has called {@link #succeed} at its start, and never takes the tier back.
+     * Makes sure that this server has the newest claim, and returns its epoch. A single server stores a new claim at
+     * each start, which overrides a late marker of its last stop. A shard's server has called {@link #succeed} at its
+     * start, and never takes the tier back.
      */
     public long begin(String newest) throws IOException {
         if (name.isEmpty() || !newest.equals(name)) {
@@ -331,8 +357,8 @@ public final class TierOwner {
     }
 
     /**
-     * The reason why a single server must not take the tier, after {@link #newest}; empty if it may. A data directory whose successor has run
-     * lacks that server's events and deletions, and would mix two histories.
+     * The reason why a single server must not take the tier; empty if it may. Call {@link #newest} first. If a
+     * successor has run, this data directory lacks that server's events and deletions, and would mix two histories.
      */
     public String whyOutdated() throws IOException {
         List<ObjectStore.Stored> real =
@@ -351,14 +377,14 @@ public final class TierOwner {
                 : "";
     }
 
-    /** Notes in the data directory of a single server that it has owned a tier, for {@link #whyOutdated}. */
+    /** Records in a single server's data directory that it has owned a tier, for {@link #whyOutdated}. */
     public void remember() {
         try {
             if (!isAppointed()) {
                 Disk.replace(data.resolve(OWNED), server + "\n", true);
             }
         } catch (IOException e) {
-            // Uploads must go on while the disk is full. The claims tell the same for a while.
+            // Uploads must continue while the disk is full. The kept claims give the same evidence for a while.
             LOG.warn("{} can't be written: {}", data.resolve(OWNED), e.getMessage());
         }
     }
@@ -367,10 +393,14 @@ public final class TierOwner {
         return claim.isEmpty() ? 0 : Long.parseLong(claim.substring(OWNERS.length(), claim.indexOf('_')));
     }
 
-    /** @throws IOException if another server has taken the tier over, or if our claim is gone */
+    /**
+     * Checks that this server's claim is still the newest.
+     *
+     * @throws IOException if another server has taken the tier over, or if the claim is gone
+     */
     public void check() throws IOException {
         List<ObjectStore.Stored> listing = store.list(OWNERS);
-        // Only a later owner can have begun a format that we don't read.
+        // Only a later owner can have begun a format that this version doesn't read.
         fenced |= FormatMark.formatOf(listing) > StoredFormat.newest();
         String last = last(claimsIn(listing));
         if (last.compareTo(name) > 0) {

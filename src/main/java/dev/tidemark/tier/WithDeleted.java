@@ -24,15 +24,15 @@ import java.util.function.UnaryOperator;
 import java.util.stream.Collectors;
 
 /**
- * A backup as it would be if some streams hadn't been deleted. It hides their tombstones, and the other generations of their names. So each
- * restore and check takes them like any stream. Only reads; calls block.
+ * A read-only view of a backup in which some deleted streams exist again. The view hides their tombstones, and the
+ * other generations of their names. So a restore or check treats them like any stream. Calls block.
  */
 public final class WithDeleted implements ObjectStore {
     private final ObjectStore backup;
     private final long nowMs;
     private final Consumer<String> notes;
 
-    // Complete before the view is used.
+    // These are filled before the view is used.
     private final Set<String> hidden = new HashSet<>();
     private final Map<String, byte[]> replaced = new HashMap<>();
     private final Set<StreamName> brought = new LinkedHashSet<>();
@@ -44,8 +44,10 @@ public final class WithDeleted implements ObjectStore {
     }
 
     /**
+     * Creates the view.
+     *
      * @param wanted each a name, for the newest deleted stream that had it, or {@code NAME@GENERATION}
-     * @param notes gets the side effects, in words
+     * @param notes gets a message for each side effect
      * @return the backup itself if nothing is wanted
      * @throws IOException also if the backup lacks a wanted stream
      */
@@ -70,9 +72,12 @@ public final class WithDeleted implements ObjectStore {
         return view;
     }
 
-    // ---- the choice
+    // ---- choosing the streams
 
-    /** The newest deleted stream of that name; else the present one. */
+    /**
+     * The generation that an argument means. For a plain name, that is the newest deleted stream, or the present one if
+     * none was deleted.
+     */
     private Incarnation find(String wanted) throws IOException {
         List<Incarnation> named = named(wanted);
         List<Incarnation> deleted =
@@ -115,7 +120,7 @@ public final class WithDeleted implements ObjectStore {
         List<Incarnation> all = Incarnation.of(backup, name);
         all.stream().filter(other -> !other.equals(stream)).forEach(other -> notes.accept(leftOut(other)));
         int place = all.indexOf(stream);
-        // Groups outlive an adopted key that is written anew.
+        // An adopted stream's journal may be older than the stream, because groups outlive a recreation of the key.
         long fromMs = place == 0 || record.id().generation().isAdopted() ? 0 : record.createdMs();
         long untilMs = place + 1 < all.size() ? all.get(place + 1).record().createdMs() : Long.MAX_VALUE;
         int members = record.fixed().spread();
@@ -145,7 +150,7 @@ public final class WithDeleted implements ObjectStore {
                         + ", is left out, because the deleted one takes its name";
     }
 
-    /** Takes the newest journal that was created in the stream's time. */
+    /** Shows the newest journal that was created while the stream existed, and hides the others. */
     private void bringJournal(ObjectStore part, StreamName name, long fromMs, long untilMs) throws IOException {
         List<Incarnation> all = Incarnation.of(part, name);
         List<Incarnation> own = all.stream()
@@ -170,7 +175,9 @@ public final class WithDeleted implements ObjectStore {
         }
     }
 
-    /** Otherwise a stream that has expired would go again at the first start. */
+    /**
+     * The record with its lifetime restarted. Otherwise an expired stream would be deleted again at the first start.
+     */
     private StreamRecord withNewLife(StreamRecord record) {
         Map<Setting, Object> settings = new EnumMap<>(Setting.class);
         settings.putAll(record.settings());
@@ -202,8 +209,9 @@ public final class WithDeleted implements ObjectStore {
     // ---- collections
 
     /**
-     * A checkpoint from after the deletion has forgotten the source, which would be copied again. Without checkpoints a collection finds its
-     * positions in its copies, if it still has them all.
+     * Hides the checkpoints of collections that copy a revived stream. A checkpoint from after the deletion lacks that
+     * source, which would be copied again. Without checkpoints, a collection finds its positions in its copied events,
+     * if it still has them all.
      */
     private void hideCheckpoints(ObjectStore part) throws IOException {
         Set<StreamName> collections =

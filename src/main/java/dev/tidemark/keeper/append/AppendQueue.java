@@ -28,14 +28,15 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The appends of one stripe that have no answer yet, in order and bounded: those that wait for the stripe, those that wait for others of
- * their producer, and those in flight. Refuses appends for which there is no room. Owned by the {@link StripeKeeper}; on the keeper's event
- * loop.
+ * The appends of one stripe that have no response yet, in order and bounded. An append waits for the stripe, waits for
+ * earlier requests of its producer, or is <i>in flight</i>: sent to Redis. An append is <i>bounced</i> if Redis had no
+ * memory for it and it waits for a retry. Refuses appends for which there is no room. Owned by the {@link
+ * StripeKeeper}; on the keeper's event loop.
  */
 public final class AppendQueue {
     private static final Logger LOG = LoggerFactory.getLogger(AppendQueue.class);
 
-    /** Pause before Redis gets an append again that it had no memory for. */
+    /** Pause before a bounced append is sent again. */
     private static final long BOUNCED_NS = 100_000_000;
 
     private final StripeContext context;
@@ -49,7 +50,7 @@ public final class AppendQueue {
     private int inFlightEvents;
     private long heapBytes;
 
-    /** The room that the first waiting append lacks; null if that may be tried. */
+    /** The resource that the first waiting append lacks; null if that append may be tried. */
     private @Nullable RefusedFor lacking;
 
     private long retryAtNs;
@@ -71,11 +72,11 @@ public final class AppendQueue {
         waiting.forEach(append -> append.sinceNs = context.clock.monotonicNs());
     }
 
-    // ---- on the way to Redis ----
+    // ---- sending to Redis ----
 
     /**
-     * Gives an append its ids and puts it in flight. False if the append was refused, or has to wait: for others of its producer, or until
-     * its ids are reserved.
+     * Assigns an append its ids, and counts it as in flight. False if the append was refused, or has to wait: for room,
+     * for other appends, or until its ids are reserved.
      */
     public boolean prepare(PendingAppend append, EventNumbering numbering) {
         if (append.request != null && !producers.admit(append, context.nowMs())) {
@@ -108,7 +109,7 @@ public final class AppendQueue {
             return false;
         }
         if (append.bounced != null) {
-            // Nothing is in flight, so all bounced appends go again in their order.
+            // Nothing is in flight, so all bounced appends are sent again in their order.
             append.bounced = null;
             waiting.forEach(later -> later.bounced = null);
         }
@@ -128,7 +129,12 @@ public final class AppendQueue {
         return true;
     }
 
-    /** False while room is lacking. Also while the stream's last event isn't certain, and the append depends on that. All do if that may be the finish, or bring a sequence. One that must be refused needn't wait. */
+    /**
+     * True if an append may be sent now. It must wait while room is lacking, and while its outcome depends on the
+     * appends in flight. That is so if the last of these finishes the stream, if either append has a sequence, or if
+     * this one expects an end. An append whose expected end is already passed needn't wait, because it is refused
+     * anyway.
+     */
     public boolean mayGo(PendingAppend append) {
         if (lacking != null || (append.bounced != null && !inFlight.isEmpty())) {
             return false;
@@ -143,7 +149,10 @@ public final class AppendQueue {
                 || context.stream.newest().isAfter(append.expectedEnd.last());
     }
 
-    /** Takes the room that an append needs until its answer. Returns what is full instead, if something is. */
+    /**
+     * Reserves the room that an append needs until its response. Returns null on success, and otherwise the resource
+     * that is full.
+     */
     private @Nullable RefusedFor takeRoom(PendingAppend append) {
         MemoryBudget budget = loop.memory.budget;
         long held = context.heldBytes + heapBytes;
@@ -155,7 +164,7 @@ public final class AppendQueue {
         return full;
     }
 
-    /** Refuses an append, and says what is full. */
+    /** Refuses an append, with a message that names the full resource. */
     private void refuse(PendingAppend append, RefusedFor full) {
         String stream = "stream '" + context.stream.name() + "'";
         String detail = switch (full) {
@@ -206,7 +215,10 @@ public final class AppendQueue {
         return all;
     }
 
-    /** True if the outcome of an earlier append isn't known. Later ones can't count as stored before that. */
+    /**
+     * True if the outcome of an earlier append in flight is unknown. Later appends can't count as stored until it is
+     * known.
+     */
     public boolean isBehindAnOpenOne(PendingAppend append) {
         for (PendingAppend before : inFlight) {
             if (before == append) {
@@ -233,7 +245,7 @@ public final class AppendQueue {
         return lowest;
     }
 
-    /** True if no answer is outstanding on a connection that still stands. */
+    /** True if no append in flight still expects a response from Redis. */
     public boolean answersAreIn() {
         return inFlight.stream().allMatch(append -> append.decidedByFence);
     }
@@ -244,7 +256,10 @@ public final class AppendQueue {
         failBounced();
     }
 
-    /** Notes the packs of an append that is sent now. Redis's allocator rounds their sizes up. */
+    /**
+     * Releases the room in Redis that an append's packs have saved. Their sizes count twice, because Redis's allocator
+     * rounds up.
+     */
     public void packed(PendingAppend append) {
         long packedBytes = 0;
         for (Block pack : append.entries.packs()) {
@@ -257,7 +272,10 @@ public final class AppendQueue {
 
     // ---- waiting for room ----
 
-    /** Lets an append wait before all that came after it, if folds may make room in time. */
+    /**
+     * Makes an append wait for room, ahead of all that arrived after it. False if folds can't be expected to make room
+     * in time.
+     */
     private boolean waitsForRoom(PendingAppend append, RefusedFor full, long pauseNs) {
         if (!mayWaitFor(full, append)) {
             return false;
@@ -292,7 +310,10 @@ public final class AppendQueue {
         append.isDelayed = true;
     }
 
-    /** Lets an append wait that Redis had no memory for. False if it must be refused. An import has used up its ids. */
+    /**
+     * Queues an append for a retry after Redis had no memory for it. False if it must be refused; an import must,
+     * because it has used up its ids.
+     */
     public boolean bounce(PendingAppend append, Problem refusal) {
         if (append.isAnswered()
                 || append.events.get(0).importId() != null
@@ -327,7 +348,7 @@ public final class AppendQueue {
         }
     }
 
-    /** Refuses the bounced appends, because a later one is stored, or may be. Another try would change their order. */
+    /** Refuses the bounced appends, because a later append is stored, or may be. A retry would change their order. */
     private void failBounced() {
         while (!waiting.isEmpty() && waiting.element().bounced != null) {
             PendingAppend append = takeWaiting();
@@ -391,8 +412,8 @@ public final class AppendQueue {
     }
 
     /**
-     * Queues appends that certainly weren't stored, ahead of later ones, to be sent again under new ids. Drops those that were answered
-     * meanwhile.
+     * Queues appends that certainly weren't stored, ahead of later ones, to be sent again under new ids. Drops those
+     * whose clients have got a response meanwhile.
      */
     public void sendAgain(List<PendingAppend> notStored) {
         for (int i = notStored.size() - 1; i >= 0; i--) {
@@ -411,7 +432,7 @@ public final class AppendQueue {
     /** The next append that has waited for others of its producer and can be sent now; null if there is none. */
     @Nullable
     public PendingAppend nextReady() {
-        // Nobody overtakes an append that waits until nothing is in flight.
+        // No append may overtake one that waits until nothing is in flight.
         boolean mayOvertake = waiting.isEmpty() || (waiting.element().bounced == null && mayGo(waiting.element()));
         return context.published.isReachable && mayOvertake
                 ? producers.nextReady(context.nowMs(), context.clock.monotonicNs())
@@ -420,15 +441,15 @@ public final class AppendQueue {
 
     // ---- producers ----
 
-    /** True if a request waits for the history of its producer from before the stripe was opened, and the time to look it up has come. */
+    /** True if a request waits for the producers' history from before the opening, and the look-up is due. */
     public boolean wantsHistory() {
         return producers.wantsHistory(context.clock.monotonicNs());
     }
 
     /**
-     * Looks up the stored requests of all producers. Streams without producers never pay for that. The live log is read first, then the
-     * archive: so a request that is folded and trimmed before it is read here is found in the archive. Completes in any case; after a
-     * failure the look-up is repeated later.
+     * Looks up the stored requests of all producers. Streams without producers never need this. The live log is read
+     * before the archive, so a request that is folded and trimmed meanwhile is found in the archive. The future never
+     * fails; after a failure, the look-up is repeated later.
      */
     public Future<Void> restoreHistory(StripeAppender appender, Position watermark) {
         producers.restoring();
@@ -458,7 +479,7 @@ public final class AppendQueue {
                 });
     }
 
-    // ---- time, end ----
+    // ---- timeouts and closing ----
 
     /** True if nothing is in flight and nothing waits for the stripe. */
     public boolean isEmpty() {
@@ -470,17 +491,17 @@ public final class AppendQueue {
         return !waiting.isEmpty() || producers.hasWaiting();
     }
 
-    /** True if no append is without an answer. */
+    /** True if all appends have their responses. */
     public boolean isQuiet() {
         return isEmpty() && !producers.hasWaiting();
     }
 
     /**
-     * Answers appends that have waited for too long. Those in flight stay, and their outcome is still found out. Lets those be tried
-     * again that wait for room.
+     * Fails the appends that have waited too long. Those in flight stay in the queue, so that their outcome is still
+     * determined. Also allows a retry of the appends that wait for room.
      *
      * @param waitMs longest time that an append waits for the stripe
-     * @param why the obstacle, for people; empty if unknown
+     * @param why the cause of the wait, for the error message; empty if unknown
      */
     public void expire(long waitMs, String why) {
         long roomMs = waiting.isEmpty() || !waiting.element().isDelayed ? 0 : loop.limits.roomMs();
@@ -511,21 +532,21 @@ public final class AppendQueue {
                 append.storedIfDropped, "the live log didn't become ready in time" + (why.isEmpty() ? "" : ": " + why));
     }
 
-    /** Answers the appends that wait for the stripe. */
+    /** Fails the appends that wait for the stripe. */
     public void failWaiting(RuntimeException problem) {
         while (!waiting.isEmpty()) {
             takeWaiting().fail(problem);
         }
     }
 
-    /** Answers all appends, because the stripe is closed. */
+    /** Fails all appends, because the stripe is closed. */
     public void failAll(RuntimeException problem) {
         failWaiting(problem);
         landAll().forEach(append -> append.fail(problem));
         producers.takeWaiting().forEach(append -> append.fail(problem));
     }
 
-    /** Answers all appends, whatever state they are in, because the stripe's keeper has failed. */
+    /** Fails all appends, whatever state they are in, because the stripe's keeper has failed. */
     public void abandonAll(Breakdown breakdown) {
         landAll().forEach(append -> append.abandon(breakdown.problem(Stored.UNKNOWN)));
         List<PendingAppend> left = producers.takeWaiting();
@@ -533,7 +554,7 @@ public final class AppendQueue {
             left.add(takeWaiting());
         }
         left.forEach(append -> append.abandon(breakdown.problem(append.storedIfDropped)));
-        // The append at which the keeper failed may have taken room.
+        // The append during which the keeper failed may have reserved memory.
         hold(-heapBytes);
     }
 }

@@ -30,9 +30,9 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Gives the events of an append their ids and ordinals. Refuses an append whose imported ids aren't above the last one, or whose claimed
- * times the acceptance window doesn't take. Reuses or voids the ordinals of appends that weren't stored. Owned by the {@link StripeKeeper};
- * on the keeper's event loop.
+ * Assigns ids and ordinals to the events of an append. Also runs the checks that depend on the stream's state: the
+ * finish, imported ids, the expected end, and the acceptance window. Reuses or voids the ordinals of appends that
+ * weren't stored. Owned by the {@link StripeKeeper}; on the keeper's event loop.
  */
 public final class EventNumbering {
     private final StripeContext context;
@@ -44,7 +44,10 @@ public final class EventNumbering {
     public final VoidedOrdinals voided = new VoidedOrdinals();
 
     private long nextOrdinal = 1;
-    /** {@link NewEntries#packedBefore} for the next append, and the same if all appends in flight fail. */
+    /**
+     * {@link NewEntries#packedBefore} for the next append. {@link #packedStored} is the value to use if all appends in
+     * flight fail.
+     */
     private long packed;
 
     private long packedStored;
@@ -52,7 +55,9 @@ public final class EventNumbering {
     /** The highest sequence that is stored; null if no writer has sent one. */
     private @Nullable String sequence;
 
-    /** @param memory tells where ids begin, and decides the places of events */
+    /**
+     * @param memory has the frontier, above which new ids must lie, and the acceptance window
+     */
     public EventNumbering(StripeContext context, StripeMemory memory) {
         this.context = context;
         this.stream = context.stream;
@@ -70,7 +75,7 @@ public final class EventNumbering {
         context.reached(reservation.mintFromMs());
         context.reached(stream.idsFromMs);
         if (opened.lastOrdinal == 0 && !reservation.isAllFolded()) {
-            // A moment ago, the predecessor may have deleted a stream of this name whose ids were ahead.
+            // The previous process may just have deleted a stream of this name whose ids were ahead of the clock.
             context.reached(reservation.startMs());
         }
         nextOrdinal = Math.max(opened.lastOrdinal, opened.losses.freeOrdinal()) + 1;
@@ -79,24 +84,30 @@ public final class EventNumbering {
         packedStored = packed;
     }
 
-    /** True if the append's ids stay below the reservation, or if none are left; otherwise the reservation is being raised. */
+    /**
+     * True if the append's ids are reserved, or if no ids are left to reserve. Otherwise begins to raise the
+     * reservation.
+     */
     public boolean isReserved(PendingAppend append) {
         return mayMint(mint.endMs(context.nowMs(), append.events.size()));
     }
 
     private boolean mayMint(long endMs) {
-        // While the record has an earlier loss in the place of the new one, the next opening would take its end for the
-        // gap's.
+        // No ids while the record still has an earlier loss instead of the new one: the next opening would use the
+        // wrong end for the gap.
         return reservation.covers(endMs)
                 && !(context.published.isStoringLoss && stream.record().loss(context.stripe.index()) != null);
     }
 
-    /** Gives ids and ordinals to all events of an append. False if the append was refused, or if its ids aren't reserved yet. */
+    /**
+     * Assigns ids and ordinals to all events of an append. False if the append was refused, or if its ids aren't
+     * reserved yet.
+     */
     boolean number(PendingAppend append) {
         if (memory.window() != null && stream.stripes() > 1) {
             memory.frontier().passOtherStripes();
         }
-        // Reading the clock again could give ids that aren't reserved.
+        // The clock is read once, because a second reading could yield ids that aren't reserved.
         long nowMs = context.nowMs();
         long endMs = mint.endMs(nowMs, append.events.size());
         if (!mayMint(endMs)) {
@@ -132,20 +143,20 @@ public final class EventNumbering {
         return true;
     }
 
-    /** Makes the entries of an append that has just got its ids. */
+    /** Builds the Redis entries of an append that has just got its ids. */
     public NewEntries entries(PendingAppend append, StripeAppender appender) {
         append.entries = appender.entries(context.stripe, append.minted, packed);
         packed = append.entries.packedAfter();
         return append.entries;
     }
 
-    /** Notes that the live log has an append. */
+    /** Records that the live log has stored an append. */
     public void stored(PendingAppend append) {
         packedStored = append.entries.packedAfter();
         sequence = WriterOrder.higher(sequence, append.order.sequence());
     }
 
-    /** The problem if no ids are left, or if the events' own ids or times can't be taken; else null. */
+    /** The reason to refuse an append in the stream's present state; null if there is none. */
     private @Nullable Problem refusal(PendingAppend append, long endMs) {
         List<NewEvent> events = append.events;
         Finish finish = stream.finish();
@@ -237,7 +248,7 @@ public final class EventNumbering {
     // ---- ordinals of appends that weren't stored ----
 
     /**
-     * Takes back the ordinals of a refused append. They are given again, or the next append carries them as voided.
+     * Takes back the ordinals of a refused append. They are assigned again, or the next append marks them as void.
      *
      * @param noneInFlight true if no append that was minted later may still be stored
      */
@@ -252,9 +263,9 @@ public final class EventNumbering {
     }
 
     /**
-     * Goes on after the fence and the newest ordinal, once the stripe is fenced and nothing is in flight.
+     * Continues the numbering after a reconnect, once the stripe is fenced and nothing is in flight.
      *
-     * @param notStored minted appends that Redis doesn't have; later ones may be stored
+     * @param notStored appends with ids that Redis doesn't have; later ones may be stored
      */
     public void resumed(long lastOrdinal, List<PendingAppend> notStored) {
         reservation.used(mint.last().ms());

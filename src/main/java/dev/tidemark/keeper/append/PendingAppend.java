@@ -18,7 +18,7 @@ import io.vertx.core.Promise;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** One request on its way through a keeper. Owned by the keeper. */
+/** One append request while a keeper handles it. Owned by the keeper. */
 public final class PendingAppend {
     private static final long HEAP_BYTES_AN_EVENT = 200;
     private static final long LIVE_LOG_BYTES_AN_EVENT = 100;
@@ -29,7 +29,7 @@ public final class PendingAppend {
     /** Identifies the request, for exactly-once; null if the client didn't ask for that. */
     final @Nullable ProducerRequest request;
 
-    /** The event that must be the last one before; null for no condition. */
+    /** The event that must be the stream's last for this append to succeed; null for no condition. */
     final @Nullable ExpectedEnd expectedEnd;
 
     final WriterOrder order;
@@ -45,10 +45,10 @@ public final class PendingAppend {
     /** Monotonic time at which the keeper got the append. */
     final long arrivedNs;
 
-    /** Time that the append has waited for room before that. */
+    /** Time that the append had already waited for room before it reached the keeper. */
     public long waitedNs;
 
-    /** True once the append has waited for room, or after one that did. */
+    /** True once the append has waited for room, or has queued after one that did. */
     boolean isDelayed;
 
     /** Redis's refusal of the last try, while the append waits for the next one. */
@@ -60,23 +60,26 @@ public final class PendingAppend {
     /** The events with the ids of the present try; empty before they are minted. */
     public List<Event> minted = List.of();
 
-    /** These events as the live log gets them; without events before they are sent. */
+    /** The Redis entries of {@link #minted}; empty until the append is sent. */
     public NewEntries entries = UNSENT;
 
     private Position lowestId = Position.MAX;
-    /** True if no answer decides any more: only what Redis holds after the next fence tells whether the append is stored. */
+    /**
+     * True if no response can settle the outcome any more. Only the entries that Redis holds after the next fence show
+     * whether the append is stored.
+     */
     public boolean decidedByFence;
     /** True if Redis has refused the append but will take it after a fence. The append isn't stored, and is sent again. */
     public boolean refusedForNow;
-    /** True while the append is on its way to Redis. */
+    /** True from the moment the append is sent to Redis until its outcome is known. */
     boolean inFlight;
 
     /** The value of {@code stored} if the append fails before it is sent: an earlier try may be stored. */
     Problem.Stored storedIfDropped = Problem.Stored.NO;
 
-    /** True if this is the one request of its producer that is under way; maintained by {@link ProducerTable}. */
+    /** True if this is its producer's one request in progress; maintained by {@link ProducerTable}. */
     boolean underWay;
-    /** Runs when the append fails without being on its way to Redis, and so won't be stored. */
+    /** Runs when the append fails while it isn't in flight, and so won't be stored. */
     @Nullable
     Runnable whenDropped;
 
@@ -103,14 +106,14 @@ public final class PendingAppend {
     }
 
     /**
-     * Heap bytes while the append is under way: payloads, the command that carries them and is copied once as it grows, and objects for
-     * each event.
+     * Heap bytes while the append is in flight: the payloads, the Redis command, which is copied once as it grows, and
+     * objects for each event.
      */
     long heapBytes() {
         return 3 * bytes + HEAP_BYTES_AN_EVENT * events.size();
     }
 
-    /** Heap bytes before there is a command. */
+    /** Heap bytes before the Redis command is built. */
     long unsentBytes() {
         return heapBytes() - 2 * bytes;
     }
@@ -124,12 +127,12 @@ public final class PendingAppend {
         return promise.future().isComplete();
     }
 
-    /** Answers with the ids of the events. */
+    /** Responds with the ids of the events. */
     public void succeed() {
         promise.tryComplete(new Appends.Appended(minted.stream().map(Event::id).toList(), lastEntry()));
     }
 
-    /** Answers with the ids of an earlier request. */
+    /** Responds to a repeated request with the ids of its first try. */
     void succeedAgain(RequestIds ids) {
         promise.tryComplete(new Appends.Appended(ids.known(), ids.count(), ids.highest(), ids.highest(), true));
     }
@@ -141,7 +144,7 @@ public final class PendingAppend {
         }
     }
 
-    /** Answers the append and does nothing else, because the keeper that counted it is gone. */
+    /** Fails the append without running {@link #whenDropped}, because the keeper that tracked it is gone. */
     public void abandon(RuntimeException problem) {
         promise.tryFail(problem);
     }
@@ -151,7 +154,10 @@ public final class PendingAppend {
         return RequestIds.of(minted.stream().map(Event::id).toList());
     }
 
-    /** Describes the request in the first of its events. */
+    /**
+     * Stores the producer, the body's hash and the ids in the request's first event, so that a retry can be recognized
+     * after a restart.
+     */
     private static void mark(List<Event> fresh, ProducerRequest of) {
         Event first = fresh.get(0);
         RequestIds ids = RequestIds.of(fresh.stream().map(Event::id).toList());
@@ -185,7 +191,7 @@ public final class PendingAppend {
         return lowestId;
     }
 
-    /** Sets the events with the ids of a new try; none before they are minted again. */
+    /** Sets the events with the ids of a new try. An empty list resets the append for another try. */
     void minted(List<Event> now) {
         if (request != null && !now.isEmpty()) {
             mark(now, request);

@@ -4,10 +4,10 @@ import java.util.HashMap;
 import java.util.Map;
 
 /**
- * Counts who holds the places of a bounded table, so that one client can't keep others out. The places that the table promises go to the
- * first who come. An eighth more is a reserve. There, a connection gets a place only while it holds fewer places than are left, and in the
- * last quarter of the reserve the same holds for an address. So clients that hold many places are refused first, and clients that hold few
- * still find one. One thread.
+ * Shares the slots of a bounded table among clients, so that one client can't keep others out. The table's nominal
+ * slots go to the first who ask. An eighth more is a reserve. There, a connection gets a slot only while it holds fewer
+ * slots than are left, and in the last quarter of the reserve the same applies to an address. So clients that hold many
+ * slots are refused first, and clients that hold few still find one. One thread.
  *
  * <p>Clients are named {@code address#connection}. The empty name stands for all clients from before this process.
  */
@@ -18,7 +18,7 @@ final class Places {
 
     private final int max;
     private final int reserve;
-    /** Number of places by connection, and by address. */
+    /** Number of slots by connection, and by address. */
     private final Map<String, Integer> held = new HashMap<>();
 
     Places(int max) {
@@ -26,7 +26,7 @@ final class Places {
         this.reserve = max / RESERVE_PART;
     }
 
-    /** Number of places including the reserve. */
+    /** Number of slots including the reserve. */
     int maxInAll() {
         return max + reserve;
     }
@@ -54,9 +54,9 @@ final class Places {
     }
 
     /**
-     * True if a client may have one of the places that are left.
+     * True if a client may have one of the free slots.
      *
-     * @param taken number of places that are taken
+     * @param taken number of slots in use
      */
     boolean hasOneFor(String client, int taken) {
         int left = maxInAll() - taken;
@@ -65,8 +65,8 @@ final class Places {
     }
 
     /**
-     * True if {@code client} should make room before {@code other}, because its address holds more places, or as many and its connection
-     * holds more.
+     * True if {@code client} should make room before {@code other}, because its address holds more slots, or as many
+     * and its connection holds more.
      */
     boolean holdsMore(String client, String other) {
         int byAddress = Integer.compare(held(address(client)), held(address(other)));

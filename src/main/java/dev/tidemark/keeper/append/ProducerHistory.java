@@ -10,25 +10,26 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Remembers stored requests of one stripe: the last five of each producer for a day, and those with an idempotency key for a quarter of an
- * hour. The result doesn't depend on the order in which requests are added, and adding one twice changes nothing. So the history can be
- * rebuilt from checkpoint, archive and live log, which overlap. One thread.
+ * Remembers the stored requests of one stripe, so that retries are recognized: the last five of each producer for a
+ * day, and those with an idempotency key for 15 minutes. The result doesn't depend on the order in which requests are
+ * added, and adding one twice changes nothing. So the history can be rebuilt from checkpoint, archive and live log,
+ * which overlap. One thread.
  *
- * <p>A producer that wrote within the last quarter of an hour is never forgotten for a new one. The new one needs a free place, or the
- * place of a producer that has been silent for longer.
+ * <p>A producer that wrote within the last 15 minutes is never evicted for a new one. The new one needs a free slot, or
+ * the slot of a producer that has been silent for longer.
  */
 public final class ProducerHistory {
     public static final int REQUESTS_MAX = StoredRequest.PER_PRODUCER;
     public static final long PRODUCER_MS = 24 * 3_600_000L;
     public static final long KEY_MS = StoredRequest.KEY_MS;
-    /** Silence after which a producer makes room for a new one. */
+    /** Time without requests after which a producer may be evicted for a new one. */
     static final long SILENT_MS = 15 * 60_000L;
-    /** Producers of a stream. */
+    /** Most producers of a stream. */
     public static final int PRODUCERS_MAX = 10_000;
-    /** Idempotency keys of a stream. */
+    /** Most idempotency keys of a stream. */
     public static final int KEYS_MAX = 100_000;
 
-    /** One in this many producers is forgotten at once when one must make room, because the search is expensive. */
+    /** One in this many producers is evicted at once when room is needed, because the search is expensive. */
     private static final int FORGOTTEN_PART = 100;
 
     private final Table producers;
@@ -48,13 +49,16 @@ public final class ProducerHistory {
                 Math.min(PRODUCERS_MAX, 2 * PRODUCERS_MAX / stripes + 1), (KEYS_MAX + stripes - 1) / stripes);
     }
 
-    /** A bounded number of writers with their requests, the one that has been silent for longest first. */
+    /**
+     * A bounded table of writers and their requests, the least recently active first. A <i>writer</i> is a producer or
+     * an idempotency key.
+     */
     private static final class Table {
         private final int max;
         private final long keptMs;
         private final Map<String, WriterRequests> writers = new LinkedHashMap<>(2);
         private int requests;
-        /** Null until the table has been full, which few ever are. */
+        /** The slots of each client. Null until the table has been full, which few tables ever are. */
         private @Nullable Places counted;
 
         /** @param keptMs time after which the requests of a writer are forgotten */
@@ -151,12 +155,12 @@ public final class ProducerHistory {
         return table(producer).find(producer.id(), nowMs);
     }
 
-    // ---- places ----
+    // ---- slots ----
 
     /**
-     * True if a client may come with a new producer. Others may be forgotten for that.
+     * True if a client may add a new producer. May evict silent producers to make room.
      *
-     * @param underWay number of new producers whose first request is under way
+     * @param underWay number of new producers whose first request is in progress
      */
     boolean hasPlaceForProducer(String client, int underWay, long nowMs) {
         int taken = producers.writers.size() + underWay;
@@ -166,8 +170,8 @@ public final class ProducerHistory {
     }
 
     /**
-     * Forgets some producers that have been silent since {@code ms}. Chooses those of the client that holds most places. False if there are
-     * none.
+     * Evicts some producers that have been silent since {@code ms}, from the client that holds most slots. False if
+     * there are none.
      */
     private boolean forgetSilent(long ms) {
         String most = null;
@@ -191,9 +195,9 @@ public final class ProducerHistory {
     }
 
     /**
-     * True if a client may come with a new idempotency key.
+     * True if a client may add a new idempotency key.
      *
-     * @param underWay number of keys whose request is under way
+     * @param underWay number of keys whose request is in progress
      */
     boolean hasPlaceForKey(String client, int underWay, long nowMs) {
         keys.expire(nowMs);

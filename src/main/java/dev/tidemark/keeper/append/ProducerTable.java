@@ -18,15 +18,16 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Decides on requests with a producer id or an idempotency key. Such a request is sent, gets the answer of its first try, is refused, or
- * waits. Each writer has at most one request under way until the outcome is known, even if the client was told long before that the outcome
- * is unknown. Other requests of the writer wait in the order of their numbers, and are decided on after that.
+ * Makes requests with a producer id or an idempotency key exactly-once. Such a request is sent, gets the response of
+ * its first try, is refused, or waits. A <i>writer</i> is a producer or a key. Each writer has at most one request in
+ * progress until its outcome is known, even if the client has long had a response that the outcome is unknown. The
+ * writer's other requests wait in the order of their numbers.
  *
  * <pre>
  *                 nothing under way, next number          acknowledged, or found in Redis
  *   admit ──┬──────────────────────────────> UNDER WAY ───────────────────────────────────> remembered
  *           │                                     │ refused, or not found in Redis
- *           ├──────> answered: known, refused     └──────────────────────────────────────> forgotten
+ *           ├──────> response: known, refused     └──────────────────────────────────────> forgotten
  *           │                                                        │ both: the next one that waits
  *           └──────> waits: the same number, the one after it <──────┘ is decided upon
  * </pre>
@@ -34,14 +35,14 @@ import org.jspecify.annotations.Nullable;
  * All requests wait until the history has been restored from archive and live log. Owned by the stripe's keeper.
  */
 final class ProducerTable {
-    /** Knowledge of the requests from before this process. */
+    /** How much of the history from before the opening is known. */
     private enum Knowledge {
         NONE,
         BEING_RESTORED,
         WHOLE
     }
 
-    /** The open requests of one writer. */
+    /** The requests of one writer that are in progress or waiting. */
     private static final class Turn {
         @Nullable
         PendingAppend underWay;
@@ -67,7 +68,7 @@ final class ProducerTable {
     private final ProducerHistory history;
     private final KeeperLimits limits;
     private final Map<Producer, Turn> turns = new HashMap<>(2);
-    /** Writers that have a waiting request and none under way. */
+    /** Writers that have a waiting request and none in progress. */
     private final Deque<Producer> ready = new ArrayDeque<>(0);
     /** Requests that wait for the history. */
     private final Deque<PendingAppend> unknown = new ArrayDeque<>(0);
@@ -78,7 +79,7 @@ final class ProducerTable {
     private int newProducersUnderWay;
     private int waiting;
     private long waitingBytes;
-    /** True if an append was refused for want of a place. */
+    /** True if an append was refused because the history had no free slot. */
     private boolean full;
 
     ProducerTable(ProducerHistory history, KeeperLimits limits) {
@@ -113,7 +114,7 @@ final class ProducerTable {
         knowledge = Knowledge.WHOLE;
     }
 
-    /** Sets the time of the next try to restore the history. The requests go on waiting. */
+    /** Sets the time of the next attempt to restore the history. The requests keep waiting. */
     void notRestored(long retryAtNs) {
         knowledge = Knowledge.NONE;
         restoreAtNs = retryAtNs;
@@ -122,7 +123,7 @@ final class ProducerTable {
     // ---- decisions ----
 
     /**
-     * True if the append should be sent now. Otherwise the append was answered, or waits here.
+     * True if the append should be sent now. Otherwise the append has got its response, or waits in this table.
      *
      * @param nowMs time of the stream clock
      */
@@ -140,7 +141,10 @@ final class ProducerTable {
         return (turn == null || turn.isOver()) ? decide(append, nowMs) : behind(turn, append, nowMs);
     }
 
-    /** Decides on an append while others of its writer are open. True if the append should be sent now. */
+    /**
+     * Decides on an append while other requests of its writer are in progress or waiting. True if the append should be
+     * sent now.
+     */
     private boolean behind(Turn turn, PendingAppend append, long nowMs) {
         Producer producer = request(append).producer();
         Producer tail = turn.last();
@@ -151,7 +155,7 @@ final class ProducerTable {
         } else if (producer.epoch() == tail.epoch() && producer.seq() > tail.seq() + 1) {
             append.fail(Refusals.gap(producer, tail.seq() + 1));
         } else if (isBelow(producer, turn.first()) && history.find(producer, nowMs) != null) {
-            // The answer doesn't depend on the requests that are open.
+            // The response to an older request doesn't depend on the writer's pending ones.
             return decide(append, nowMs);
         } else if (mayWait(append)) {
             int at = turn.waiting.size();
@@ -183,7 +187,7 @@ final class ProducerTable {
         waitingBytes -= append.bytes;
     }
 
-    /** True if an append was refused for want of a place since the last call. */
+    /** True if an append was refused for lack of a free slot since the last call. */
     boolean wasFull() {
         boolean was = full;
         full = false;
@@ -266,7 +270,7 @@ final class ProducerTable {
 
     // ---- outcomes ----
 
-    /** Notes that the append's events are stored, under the ids that they have now. */
+    /** Records that the append's events are stored, under the ids that they have now. */
     void stored(PendingAppend append) {
         ProducerRequest request = append.request;
         if (request != null) {
@@ -281,7 +285,7 @@ final class ProducerTable {
         }
     }
 
-    /** Notes that the append certainly wasn't stored, and won't be. */
+    /** Records that the append certainly wasn't stored, and won't be. */
     void notStored(PendingAppend append) {
         if (append.request != null) {
             over(append);
@@ -306,8 +310,8 @@ final class ProducerTable {
     }
 
     /**
-     * The next append that has waited and can be sent now; null if there is none. Answers others on the way, if their answer has become
-     * known.
+     * The next waiting append that can be sent now; null if there is none. Also responds to waiting appends whose
+     * outcome has become known.
      */
     @Nullable
     PendingAppend nextReady(long nowMs, long nowNs) {
@@ -343,7 +347,7 @@ final class ProducerTable {
         return waiting > 0;
     }
 
-    /** True if no writer has an open request. */
+    /** True if no writer has a request in progress or waiting. */
     boolean isQuiet() {
         return turns.isEmpty() && waiting == 0;
     }
@@ -374,7 +378,7 @@ final class ProducerTable {
     }
 
     /**
-     * Answers requests that have waited for too long. For the history they wait as long as for a stripe to open.
+     * Fails the requests that have waited too long. They wait for the history as long as for a stripe to open.
      *
      * @param waitMs longest time that a request waits for others of its producer
      */
@@ -399,14 +403,14 @@ final class ProducerTable {
         late.forEach(append -> append.fail(Problem.unavailable(storedBefore(append), detail)));
     }
 
-    /** Removes and returns all requests that wait; the caller answers them. */
+    /** Removes and returns all waiting requests; the caller responds to them. */
     List<PendingAppend> takeWaiting() {
         List<PendingAppend> all = take(unknown, append -> true);
         turns.values().forEach(turn -> all.addAll(take(turn.waiting, append -> true)));
         return all;
     }
 
-    /** Removes and returns some of the requests that wait; the caller answers them. */
+    /** Removes and returns the waiting requests that match; the caller responds to them. */
     private List<PendingAppend> take(Collection<PendingAppend> from, Predicate<PendingAppend> which) {
         List<PendingAppend> taken = new ArrayList<>();
         from.removeIf(append -> which.test(append) && taken.add(append));

@@ -7,7 +7,10 @@ import dev.tidemark.event.id.Problem.Stored;
 import dev.tidemark.livelog.LiveLogException;
 import java.util.Set;
 
-/** The answers to appends that aren't stored, in words for people and in fields for programs: {@code stored}, {@code expected_seq}, … */
+/**
+ * Builds the error responses to appends. Each has a message for people, and fields for programs, such as {@code stored}
+ * and {@code expected_seq}.
+ */
 public final class Refusals {
     private static final Set<Kind> OF_THE_END = Set.of(Kind.PRECONDITION_FAILED, Kind.SEQ_GAP, Kind.SEQ_EXPIRED);
 
@@ -22,7 +25,7 @@ public final class Refusals {
                 : new LiveLogException(LiveLogException.Kind.UNKNOWN, String.valueOf(cause.getMessage()), cause);
     }
 
-    /** The answer when Redis has refused, or hasn't answered. */
+    /** The response when Redis has refused an append, or hasn't responded. */
     public static Problem refused(LiveLogException failure) {
         String detail = "the live log refused: " + failure.getMessage();
         return failure.kind().retryable()
@@ -33,7 +36,7 @@ public final class Refusals {
                         .causedBy(failure);
     }
 
-    /** The answer when a stripe can't be opened. */
+    /** The response when a stripe can't be opened. */
     public static RuntimeException notOpened(Throwable cause) {
         if (cause instanceof Problem known) {
             return known;

@@ -9,8 +9,9 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The remembered requests of one writer: of a producer the last ones of one epoch, in the order of their numbers; of an idempotency key the
- * newest. They are rows in one array, because a fleet has millions, and the collector would visit eight objects for each. One thread.
+ * The remembered requests of one writer. For a producer, these are the last ones of one epoch, in the order of their
+ * numbers; for an idempotency key, the newest. They are rows in one array, because a fleet has millions, and the
+ * garbage collector would otherwise visit eight objects for each. One thread.
  */
 final class WriterRequests {
     // The columns of a row.
@@ -33,7 +34,7 @@ final class WriterRequests {
     private long epoch;
     private int size;
     private long[] rows = new long[WIDTH];
-    /** By row, the ids that aren't one run; null until there are such. */
+    /** By row, the ids of requests that aren't consecutive; null until there is such a request. */
     private @Nullable RequestIds @Nullable [] severalRuns;
 
     WriterRequests(String id) {
@@ -76,7 +77,7 @@ final class WriterRequests {
         }
     }
 
-    /** Takes a request of this writer, unless it is known or outdated. */
+    /** Adds a request of this writer, unless it is known or outdated. */
     void add(StoredRequest request) {
         Producer producer = request.producer();
         if (size > 0) {

@@ -1,4 +1,6 @@
-/** The way of an append to Redis: its turn, its numbers, its producer. */
+/**
+ * The steps of an append before Redis stores it: queueing, ids and ordinals, and the check for a producer's retries.
+ */
 @NullMarked
 @CheckReturnValue
 package dev.tidemark.keeper.append;

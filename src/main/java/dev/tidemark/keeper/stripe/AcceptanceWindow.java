@@ -16,9 +16,10 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Gives the events of a stripe their places by the times that they claim. An event inside the window takes the next free number of the
- * millisecond that it claims, but never one above its entry id. A late event keeps its entry id. Owned by the {@link StripeMemory}; on the
- * keeper's event loop.
+ * Assigns ids to a stripe's events by the times that they claim. The <i>entry id</i>, under which Redis stores an
+ * event, always shows the arrival. An event inside the window gets the next free id of the millisecond that it claims,
+ * but never one above its entry id. A late event keeps its entry id. Owned by the {@link StripeMemory}; on the keeper's
+ * event loop.
  */
 public final class AcceptanceWindow {
     private static final int SEQUENCES = 1 << EventId.SEQUENCE_BITS;
@@ -45,12 +46,15 @@ public final class AcceptanceWindow {
         this.arrivals = arrivals;
     }
 
-    /** The events whose place isn't final yet, and the newest arrivals. */
+    /** The provisional events, and the newest arrivals. */
     ArrivalLog arrivals() {
         return arrivals;
     }
 
-    /** Marks the numbers of an event as taken: the event was found at the start, or is in flight with an id of its arrival. */
+    /**
+     * Marks an event's id and entry id as used. For events that the opening has found, or that were in flight when the
+     * window opened.
+     */
     void taken(Event event) {
         use(event.id());
         use(event.entry());
@@ -63,7 +67,7 @@ public final class AcceptanceWindow {
         }
     }
 
-    /** Gives an event its id. {@code entry} is the entry id that was just minted for the event. */
+    /** Returns an event's id. {@code entry} is the entry id that was just minted for the event. */
     public Position place(NewEvent event, Position entry, StreamSettings settings) {
         used.headMap(frontier.position().ms()).clear();
         use(entry);
@@ -78,7 +82,7 @@ public final class AcceptanceWindow {
         return late ? entry : firstFree(event.time(), entry);
     }
 
-    /** True if the event that got its place last is late. */
+    /** True if the event of the last {@link #place} call is late. */
     public boolean wasLate() {
         return late;
     }
@@ -95,8 +99,9 @@ public final class AcceptanceWindow {
     }
 
     /**
-     * The problem with the times that these events claim, or null if all of them can be taken. The wall clock decides, whatever time the
-     * stream's ids have reached. A time inside the window is taken, and the event is late if order is already final there.
+     * The refusal for the times that these events claim; null if all are accepted. The wall clock decides, whatever
+     * time the stream's ids have reached. A time inside the window is accepted, and the event is late if order is
+     * already final there.
      */
     @Nullable
     public Problem refusalOrNull(List<NewEvent> events, StreamSettings settings) {

@@ -22,11 +22,11 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The owner of an adopted stream. Takes in the entries that other programs have written to their Redis, and keeps them in memory until they
- * are archived. Nothing is written to Redis here, and nothing is read: there is no live log besides memory.
+ * The owner of an adopted stream. Receives the entries that other programs have written to their Redis, and keeps them
+ * in memory until they are archived. This class never calls Redis: memory is the only live log.
  *
- * <p>Entries that were lost before Tidemark could read them leave a hole in the ordinals. Memory lists it as a {@link Loss}, and the fold
- * archives it, also if no entry follows. On the keeper's event loop.
+ * <p>Entries that were lost before Tidemark could read them leave a hole in the ordinals. Memory lists the hole as a
+ * {@link Loss}, and the fold archives it, even if no entry follows. On the keeper's event loop.
  */
 public final class AdoptedStripe extends StripeOwner {
     private final Keeper keeper;
@@ -65,7 +65,7 @@ public final class AdoptedStripe extends StripeOwner {
         if (closed) {
             throw stream.gone();
         }
-        // The archive may have the record of a loss behind the last event, or without any event.
+        // The archive may have the record of a loss after the last event, or without any event.
         newest = archived.lastOrdinal() == 0
                 ? null
                 : last == null
@@ -84,14 +84,15 @@ public final class AdoptedStripe extends StripeOwner {
         memory.publish();
         Position end = stream.snapshot().end();
         if (stream.adoption() == null && once.isAfter(end)) {
-            // No key is read for the past of a stream, so nothing will bring the rest back.
+            // This stream holds the old events of a recreated key. No key is read for it, so the missing events can't
+            // come back.
             OrdinalRange unknown =
                     new OrdinalRange(archived.lastOrdinal() + 1, EntryCount.unknown(archived.lastOrdinal()));
             long unused = take(List.of(), List.of(new Loss(0, end, once, unknown, Loss.Kind.UNREAD)));
         }
     }
 
-    /** The end of the stream, without a note. The stripe must be open. */
+    /** The end of the stream; the caller adds the key's note. The stripe must be open. */
     public Opened end() {
         boolean inDoubt = loop.reservation.doubts(stream.record());
         return new Opened(
@@ -168,7 +169,11 @@ public final class AdoptedStripe extends StripeOwner {
         }
     }
 
-    /** @param previous the event before the loss's ordinals */
+    /**
+     * Marks a loss whose range begins before an event that was read.
+     *
+     * @param previous the event before the loss's ordinals
+     */
     private static Loss placed(Loss loss, Position previous) {
         return loss.from().isBefore(previous) ? loss.with(Loss.Kind.UNREAD_AMONG_EVENTS) : loss;
     }

@@ -6,14 +6,14 @@ import dev.tidemark.event.id.Problem.Stored;
 import dev.tidemark.event.id.StripeId;
 
 /**
- * An unexpected failure of a stripe's keeper: a defect, or an entry that the keeper can't deal with. Its state isn't trusted after that, so
- * a new keeper takes over, fences, and reads again what is stored. If the new one fails too, the pauses between tries grow. So an entry
- * that breaks every keeper doesn't keep the event loop busy.
+ * An unexpected failure of a stripe's keeper: a defect, or an entry that the keeper can't handle. The keeper's state
+ * isn't trusted after that, so a new keeper takes over, fences, and reads again what is stored. If the new one fails
+ * too, the pauses between tries grow. So an entry that breaks every keeper doesn't keep the event loop busy.
  *
- * @param count failures in a row, without a calm time between them; 0 for none
+ * @param count consecutive failures, each within {@link #CALM_NS} of the one before; 0 for none
  * @param atNs time of the failure, monotonic
- * @param lastId last id that the keeper gave out; entries up to it may still be on their way to Redis
- * @param what description for people; empty for none
+ * @param lastId last id that the keeper assigned; entries up to it may still reach Redis
+ * @param what the message for log and health; empty for none
  */
 public record Breakdown(int count, long atNs, Position lastId, String what) {
     public static final Breakdown NONE = new Breakdown(0, 0, Position.ZERO, "");
@@ -45,12 +45,12 @@ public record Breakdown(int count, long atNs, Position lastId, String what) {
         return happened() && nowNs - atNs < PAUSE_NS_MIN << Math.min(count - 1, DOUBLINGS_MAX);
     }
 
-    /** The description for health, or nothing if the failure is long ago. */
+    /** The message for health; empty if the failure was long ago. */
     public String lately(long nowNs) {
         return happened() && nowNs - atNs < CALM_NS ? what : "";
     }
 
-    /** The answer to a request that can't be served because of this failure. */
+    /** The response to a request that can't be served because of this failure. */
     public Problem problem(Stored stored) {
         return Problem.unavailable(stored, what);
     }

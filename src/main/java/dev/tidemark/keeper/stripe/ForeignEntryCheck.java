@@ -14,10 +14,10 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Finds changes that others make to one stripe's key. A look costs Redis next to nothing: the number of entries is compared with the
- * ordinals of the first and the last one. The live log is searched for foreign entries only if there are more entries than ordinals, or if
- * the first or last entry is foreign. Foreign entries go to quarantine. If unfolded events are gone, the rest is folded at once. On the
- * keeper's event loop.
+ * Detects changes that other programs make to one stripe's key. A check costs Redis almost nothing: it compares the
+ * number of entries with the ordinals of the first and the last one. The live log is searched for foreign entries only
+ * if there are more entries than ordinals, or if the first or last entry is foreign. Foreign entries are moved to
+ * quarantine. If unfolded events are gone from Redis, memory is folded at once. On the keeper's event loop.
  */
 public final class ForeignEntryCheck {
     private static final Logger LOG = LoggerFactory.getLogger(ForeignEntryCheck.class);
@@ -30,12 +30,14 @@ public final class ForeignEntryCheck {
     private final StripeContext context;
     private final StripeMemory memory;
     private final VoidedOrdinals voided;
-    /** Number of entries minus number of ordinals, at the last look. */
+    /** Number of entries minus number of ordinals, at the last check. */
     private long surplus;
-    /** Number of refused ordinals that the archive accounted for before the last look, which already found them missing. */
+    /**
+     * Number of void ordinals that were archived before the last check. That check has already counted them as missing.
+     */
     private long voidedSeen;
 
-    /** True once a look has found the ordinal missing that stands for a loss. */
+    /** True once a check has counted the ordinal that was left free for a loss. */
     private boolean hasSeenFreeOrdinal;
 
     private boolean looking;
@@ -49,8 +51,8 @@ public final class ForeignEntryCheck {
     }
 
     /**
-     * Looks at the key, unless a look is under way. True if the stripe must be fenced again, because the key is gone or had a higher
-     * position.
+     * Checks the key, unless a check is in progress. True if the stripe must be fenced again, because the key is gone
+     * or had a higher position.
      */
     Future<Boolean> look(StripeAppender appender) {
         if (looking) {
@@ -62,7 +64,7 @@ public final class ForeignEntryCheck {
         return appender.census(context.stripe)
                 .compose(census -> {
                     if (!memory.isOpen()) {
-                        // The stream has become idle or was deleted meanwhile, so its key is rightly gone.
+                        // The stream has become idle or was deleted meanwhile, so a missing key is expected.
                         return Future.succeededFuture(false);
                     }
                     boolean more = census.surplus() > surplus && context.clock.monotonicNs() - searchAtNs >= 0;
@@ -83,16 +85,16 @@ public final class ForeignEntryCheck {
     }
 
     /**
-     * True if events that aren't folded are gone.
+     * True if Redis lacks events that aren't folded.
      *
-     * @param lastOrdinal the newest acknowledged one before the census
+     * @param lastOrdinal the newest acknowledged ordinal before the census
      */
     private Future<Boolean> hasLess(StripeAppender appender, LiveLogCensus census, long lastOrdinal) {
         if (!census.exists()) {
             LOG.warn("stripe {}: others removed its key, or put another in its place", context.stripe);
             return Future.succeededFuture(lastOrdinal > memory.archivedOrdinal());
         }
-        // Ordinals of refused appends that the last look may not have found missing.
+        // Ordinals of refused appends that the last check may not have counted as missing.
         long leftOut = voided.count() + voided.archivedCount() - voidedSeen;
         long free = memory.losses().freeOrdinal();
         if (!hasSeenFreeOrdinal && census.firstOrdinal() < free && free < census.lastOrdinal()) {
@@ -104,12 +106,12 @@ public final class ForeignEntryCheck {
         if (fewer || !lacksAnEnd(census, lastOrdinal)) {
             return Future.succeededFuture(fewer);
         }
-        // The fold tells the keeper of W before it trims, but that news may still wait on this loop. After one more
-        // answer of Redis it has come.
+        // The fold reports a new watermark to the keeper before it trims, but that report may still be queued on this
+        // loop. It has arrived after one more round trip to Redis.
         return appender.census(context.stripe).map(later -> lacksAnEnd(census, lastOrdinal));
     }
 
-    /** True if the live log began behind the oldest unfolded event, or ended before the newest one. */
+    /** True if the live log began after the oldest unfolded event, or ended before the newest one. */
     private boolean lacksAnEnd(LiveLogCensus census, long lastOrdinal) {
         OrdinalSet needless = OrdinalSet.through(memory.archivedOrdinal());
         needless.addAll(voided.all());
@@ -122,7 +124,7 @@ public final class ForeignEntryCheck {
         return oldestGone || newestGone;
     }
 
-    /** Moves foreign entries to quarantine. True if one of them was above the newest entry of ours. */
+    /** Moves foreign entries to quarantine. True if one of them was above the stripe's newest entry. */
     private Future<Boolean> search(StripeAppender appender) {
         return context.quarantine(appender, Position.ZERO, false).compose(highest -> {
             if (highest.equals(Position.ZERO)) {
@@ -138,14 +140,14 @@ public final class ForeignEntryCheck {
     }
 
     /**
-     * Visits the stripes of one keeper, a few at a time.
+     * Checks the stripes of one keeper in rotation, a few at a time.
      *
      * @param <S> a stripe
      */
     public static final class Rounds<S> {
         private static final long LOOK_NS = 100_000_000;
         private static final int STRIPES_A_LOOK = 5;
-        /** Most looks at once after a pause: Redis has others to answer, too. */
+        /** Most batches of checks that are made up after a pause, so that Redis can serve other requests too. */
         private static final long LOOKS_MAX = 5;
         /** Shortest time between the starts of two rounds. */
         private static final long ROUND_NS_MIN = 2_000_000_000;

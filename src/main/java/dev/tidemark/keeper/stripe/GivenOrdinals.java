@@ -13,9 +13,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Distinguishes the entries of a stripe from lost ones that return with a backup of Redis. The ordinals of lost entries are given again, so readers
- * and the fold would take a returned entry for a later event. Such entries are the newest of their key, because each new connection removes
- * them before it appends.
+ * Recognizes lost entries that come back when Redis is restored from a backup. The ordinals of lost entries are
+ * assigned again, so readers and the fold would mistake a returned entry for a later event. Returned entries are always
+ * the newest of their key, because each new connection removes them before it appends.
  */
 record GivenOrdinals(List<Excluded> excluded) {
     private static final Logger LOG = LoggerFactory.getLogger(GivenOrdinals.class);
@@ -25,7 +25,10 @@ record GivenOrdinals(List<Excluded> excluded) {
     /** The stripe has no entry between two positions with this ordinal or a higher one. */
     record Excluded(long ordinal, Position after, Position through) {}
 
-    /** The archive has all entries up to W. In a stream of one stripe, its last ordinal arrived no earlier than W. */
+    /**
+     * The rules that follow from the archive. It has all entries up to the watermark. In a stream of one stripe, its
+     * last ordinal arrived no earlier than the watermark.
+     */
     static GivenOrdinals of(Archived archived, int stripes) {
         GivenOrdinals unarchived = NONE.and(archived.lastOrdinal() + 1, archived.watermark());
         return stripes == 1 && archived.endOrdinal() > 0 && archived.watermark().isAfter(Position.ZERO)
@@ -54,10 +57,10 @@ record GivenOrdinals(List<Excluded> excluded) {
     }
 
     /**
-     * Adds the entries of a recorded loss that come above W with archived ordinals. They had followed an earlier loss whose events have
-     * returned and were archived since.
+     * Adds a rule for entries within a recorded loss that lie above the watermark and repeat archived ordinals. They
+     * had followed an earlier loss, whose events have since returned and been archived.
      *
-     * @param unfolded the first entries above W
+     * @param unfolded the first entries above the watermark
      */
     GivenOrdinals andRepeats(List<Event> unfolded, Archived archived, StoredLoss loss) {
         return unfolded.stream()
@@ -88,7 +91,10 @@ record GivenOrdinals(List<Excluded> excluded) {
         });
     }
 
-    /** Reads backwards up to the first entry that belongs to the stripe. {@link Position#MAX} stands for none. */
+    /**
+     * Reads backwards until an entry belongs to the stripe, and returns the oldest returned entry; {@link Position#MAX}
+     * if there is none.
+     */
     private Future<Position> oldestReturned(
             StripeContext context, StripeAppender appender, Position below, Position found) {
         int count = below.equals(Position.MAX) ? 1 : StripeContext.PAGE;

@@ -12,15 +12,20 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Lets a key prove that it is this stripe's, and starts the mint above every id that the key holds or held. An id too far ahead to be ours
- * was put there by others, and Redis would refuse everything below it. Such entries go to quarantine, and the key's position is put back.
- * On the keeper's event loop.
+ * Verifies that a key belongs to this stripe, and starts the mint above every id that the key holds or held. An id that
+ * is too far ahead to be Tidemark's was written by another program, and Redis would refuse everything below it. Such
+ * entries are moved to quarantine, and the key's last id is reset. On the keeper's event loop.
  */
 final class LastIdRepair {
     private static final Logger LOG = LoggerFactory.getLogger(LastIdRepair.class);
-    /** Foreign ids up to this far ahead are passed over instead of put back: they follow the clock of Redis, and clocks differ. */
+    /**
+     * Foreign ids up to this far ahead are skipped, without a reset: they follow the clock of Redis, and clocks differ.
+     */
     private static final long AHEAD_MS = 10_000;
-    /** Largest distance by which an entry of ours can be ahead. A data directory may be older than Redis, but not by that much. */
+    /**
+     * Most time by which one of Tidemark's entries can be ahead of the expected time. A data directory may be older
+     * than Redis, but not by that much.
+     */
     private static final long OURS_AHEAD_MS_MAX = 86_400_000;
 
     private final StripeContext context;
@@ -55,7 +60,7 @@ final class LastIdRepair {
         });
     }
 
-    /** The state of this stripe's own key. A foreign key in its place is moved away, and counts as nothing. */
+    /** The state of this stripe's own key. A foreign key under its name is moved aside first. */
     private Future<LiveLogState> ownState() {
         return appender.prove(context.stripe, witness).compose(displaced -> {
             if (!displaced.to().isEmpty()) {
@@ -89,7 +94,7 @@ final class LastIdRepair {
                 .compose(restored -> appender.state(context.stripe));
     }
 
-    /** The newest entry that a keeper of ours may have written; {@link Position#ZERO} if there is none. */
+    /** The newest entry that a keeper may have written; {@link Position#ZERO} if there is none. */
     private Future<Position> newestOfOurs(Position before) {
         return appender.rangeReverse(context.stripe, before, Position.ZERO, StripeContext.PAGE)
                 .compose(page -> {

@@ -9,8 +9,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Puts the loss that an opening has found into the stream's record. The stripe opens after that, or after a short time, because a full disk
- * must not stop reads. Owned by the {@link StripeKeeper}; on the keeper's event loop.
+ * Writes the loss that an opening has found to the stream's record. The stripe opens after that, or after a short
+ * timeout, because a full disk must not stop reads. Owned by the {@link StripeKeeper}; on the keeper's event loop.
  */
 final class LossRecord {
     private static final Logger LOG = LoggerFactory.getLogger(LossRecord.class);
@@ -35,7 +35,7 @@ final class LossRecord {
         this.context = context;
     }
 
-    /** Completes when the stripe may open. Never fails. */
+    /** Stores the opening's loss, if it found one. Completes when the stripe may open, and never fails. */
     Future<Void> keep(StripeOpening opening) {
         List<Loss> found = opening.losses.all();
         due = found.stream()

@@ -17,8 +17,9 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Decides which events of a stripe are lost when it opens. A loss before an existing event shows by the ordinals, after the load. A loss at
- * the end needs other evidence, which the fence would destroy, so it is decided first. Pure functions of the {@link StripeEvidence}.
+ * Decides which events of a stripe are lost when it opens. A loss before an existing event shows as missing ordinals,
+ * once the entries are loaded. A loss at the end needs other evidence, which the fence would destroy, so it is decided
+ * first. All methods are pure functions of the {@link StripeEvidence}.
  */
 final class LossRules {
     private LossRules() {}
@@ -29,7 +30,7 @@ final class LossRules {
     enum EndRule {
         /** Neither the archive nor the key has the last acknowledged entry. */
         ACKNOWLEDGED_IS_MISSING(e -> when(lacksAcknowledged(e), e.acknowledged().entry())),
-        /** The key has less than the archive proves that it had, so Redis went back. */
+        /** The key has less than the archive shows that it once had, so Redis has gone back to an older state. */
         KEY_IS_OLDER(
                 e -> when(!e.start().isAllFolded() && isKeyOlder(e), e.start().lastId())),
         /** Files of the archive were lost, and the key doesn't have their newest event either. */
@@ -37,15 +38,20 @@ final class LossRules {
                 e.archived().lastOrdinal()
                         > Math.max(e.archived().endOrdinal(), e.key().newestOrdinal()),
                 e.archived().once())),
-        /** The shared queue notes a loss at the end without an ordinal. */
+        /** The shared queue has recorded a loss at the end, without an ordinal. */
         QUEUE_LOST_ITS_END(e -> when(isQueueShort(e), e.archived().once())),
-        /** A damaged last entry of the shared queue looks like a torn one. If its events are trimmed, only the copy of W shows them. */
+        /**
+         * A fold has written a higher watermark to Redis than the archive has. That happens if the shared queue's last
+         * entry is damaged, which looks like a torn write. If its events are trimmed, nothing else shows them.
+         */
         WATERMARK_WAS_HIGHER(e -> e.key().copiedWatermark()),
         /** The start suspects a loss in the whole shard or member. */
         START_SUSPECTS(e -> e.start().suspected()),
         /** No event follows the recorded loss yet. */
         RECORDED_IS_LAST(LossRules::recordedAtEnd),
-        /** The key had an entry that is gone. It wasn't trimmed, since trimmed entries are at or below W. */
+        /**
+         * The key had an entry that is gone. It wasn't trimmed, since trimmed entries are at or below the watermark.
+         */
         ENTRY_IS_GONE(e -> when(!endsWithFence(e), e.key().state().lastGenerated()));
 
         final Function<StripeEvidence, Position> through;
@@ -55,7 +61,10 @@ final class LossRules {
         }
     }
 
-    /** The last position that a lost event may have had after all that were found; {@link Position#ZERO} if nothing suggests a loss. */
+    /**
+     * The end of a loss after the newest event that was found: the last position that a lost event may have had. {@link
+     * Position#ZERO} if nothing suggests a loss.
+     */
     static Position lostAtEnd(StripeEvidence e) {
         Position through = Position.ZERO;
         for (EndRule rule : EndRule.values()) {
@@ -64,19 +73,26 @@ final class LossRules {
         if (e.stripe().isEndKnown() || !through.isAfter(EventId.BEGINNING)) {
             return Position.ZERO;
         }
-        // All stripes share W, so events of another stripe may have moved W past the entry that this stripe lacks.
+        // All stripes share the watermark, so another stripe's events may have moved it past the entry that this stripe
+        // lacks.
         return through.isAfter(e.newest())
                 ? through
                 : when(lacksAcknowledged(e), e.newest().next());
     }
 
-    /** True if the data directory shows the loss at the end also without the record, which older versions don't read. */
+    /**
+     * True if the data directory shows the loss at the end even without the stream's record, whose losses older
+     * versions don't read.
+     */
     static boolean isWitnessed(StripeEvidence e) {
         return !lostAtEnd(e).equals(Position.ZERO)
                 && (lacksAcknowledged(e) || e.start().suspected().isAfter(e.newest()));
     }
 
-    /** True if only the clean stop excuses an older key. The start after a kill would take that key for a loss, unless it is fenced. */
+    /**
+     * True if the key is older than the archive, and only the clean stop shows that nothing is lost. A start after a
+     * kill would report a loss for that key, unless it is fenced now.
+     */
     static boolean isKeyExcused(StripeEvidence e) {
         return e.start().isAllFolded() && isKeyOlder(e);
     }
@@ -105,18 +121,24 @@ final class LossRules {
         return applies ? through : Position.ZERO;
     }
 
-    /** A key that ends with an earlier entry may still have that ordinal, from before a loss. */
+    /**
+     * True if neither the archive nor the key has the last acknowledged entry. The entry id is compared too, because
+     * the key may end with an earlier entry of that ordinal, from before a loss.
+     */
     private static boolean lacksAcknowledged(StripeEvidence e) {
         return e.acknowledged().ordinal() > e.archived().lastOrdinal()
                 && (e.acknowledged().ordinal() > e.key().newestOrdinal()
                         || e.acknowledged().entry().isAfter(e.key().state().last()));
     }
 
-    /** Stripes share W, so a stripe with few events may rightly end below W. Its newest ordinal decides then. */
+    /**
+     * True if the key ends before the archive does. Stripes share the watermark, so a stripe with few events may
+     * correctly end below it; its newest ordinal decides then.
+     */
     private static boolean isKeyOlder(StripeEvidence e) {
         LiveLogState key = e.key().state();
         if (e.acknowledged().ordinal() >= 0 && e.acknowledged().isExact()) {
-            // The last acknowledged entry is known for certain, so that one decides.
+            // The last acknowledged entry is known for certain, so the rule for that entry decides.
             return false;
         }
         if (!key.exists() || e.stripe().stripes() == 1) {
@@ -151,14 +173,17 @@ final class LossRules {
     /** The range of the ordinals that are missing before an event, and the highest of them; 0 if there is none. */
     private record Holes(Position after, Position through, long last) {}
 
-    /** The recorded loss that an event may follow by now; null if there is none. The entries around its end decide that. */
+    /**
+     * The recorded loss, if an event may have been appended after it; otherwise null. The entries around its end decide
+     * whether one was.
+     */
     static @Nullable StoredLoss mayBeFollowed(StripeEvidence e) {
         StoredLoss stored = e.unarchived();
         return stored != null && stored.isPassedOver() && lostAtEnd(e).equals(Position.ZERO) ? stored : null;
     }
 
     /**
-     * One loss that spans all missing events. A recorded loss that an event follows keeps its own entry.
+     * The stripe's losses: one that spans all missing events, and separately a recorded loss that an event follows.
      *
      * @param isFinished true if the stream has a finish, after which nothing can be lost
      */
@@ -187,7 +212,7 @@ final class LossRules {
             through = holes.last <= stored.ordinal() ? stored.through() : Position.max(through, stored.through());
         }
         if (stored != null && holes.last >= stored.ordinal()) {
-            // Only some of its events may have returned.
+            // Perhaps only some of the recorded loss's events have returned.
             after = Position.min(after, stored.from());
         }
         through = Position.max(through, atEnd);
@@ -252,7 +277,10 @@ final class LossRules {
         return fits ? stored : null;
     }
 
-    /** Ids rise with ordinals, so each hole lies between two neighbours. */
+    /**
+     * The holes in a stream without a window. Ids rise with ordinals there, so each hole lies between two neighbouring
+     * events.
+     */
     private static Holes holesInOrder(Loaded loaded, OrdinalSet known) {
         Holes holes = null;
         Position previous = loaded.after();
@@ -269,7 +297,10 @@ final class LossRules {
         return holes == null ? new Holes(previous, Position.ZERO, 0) : holes;
     }
 
-    /** A missing event may have had any id from the start of its window to the arrival of a later event. */
+    /**
+     * The holes in a stream with a window. A missing event may have had any id from the start of its window to the
+     * arrival of a later event.
+     */
     private static Holes holesInWindow(Archived archived, Loaded loaded, OrdinalSet known) {
         Position lastEntry = Position.ZERO;
         for (Event event : loaded.events()) {

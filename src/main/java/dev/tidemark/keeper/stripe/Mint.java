@@ -6,13 +6,16 @@ import dev.tidemark.event.id.EventId;
 import dev.tidemark.event.id.Position;
 
 /**
- * Gives out the ids of one stripe: rising, and each one once. An id is a millisecond, a fixed node and a sequence. A full sequence carries
- * into the millisecond, never into the node. So a burst borrows from the next millisecond, and a clock that steps back neither stops the
- * mint nor makes an id repeat. Owned by the stripe's keeper.
+ * Generates the ids of one stripe, strictly rising. An id is a millisecond, a fixed node and a sequence. A full
+ * sequence carries into the millisecond, never into the node. So a burst borrows from the next millisecond, and a clock
+ * that steps back neither stops the mint nor makes an id repeat. Owned by the stripe's keeper.
  */
 public final class Mint {
     private static final int SEQUENCES = 1 << EventId.SEQUENCE_BITS;
-    /** The last sequence of a millisecond is reserved for fences, so that a key can tell a fence from an entry that is gone. */
+    /**
+     * The last sequence of a millisecond is reserved for fences. So a key's last id shows whether it comes from a
+     * fence, or from an entry that is gone.
+     */
     private static final int FENCE = SEQUENCES - 1;
 
     private final int node;
@@ -38,7 +41,9 @@ public final class Mint {
         return at();
     }
 
-    /** A position above all ids given out, at a time of at least {@code atLeastMs}. No entry ever has such a position. */
+    /**
+     * A position above all assigned ids, at a time of at least {@code atLeastMs}. No entry ever has such a position.
+     */
     Position fence(long atLeastMs) {
         if (atLeastMs > cellMs) {
             cellMs = atLeastMs;
@@ -55,20 +60,20 @@ public final class Mint {
     }
 
     /**
-     * A fence for a stripe that ends with a loss. Its sequence names the loss's end. An opening that doesn't find this loss in the record
-     * takes the fence for an entry that is gone, and so do older versions.
+     * A fence for a stripe that ends with a loss. Its sequence is derived from the loss's end. An opening that doesn't
+     * find this loss in the record treats the fence as an entry that is gone, and so do older versions.
      */
     Position fenceAfterLoss(long atLeastMs, Position through) {
         last = new Position(fence(Math.max(atLeastMs, last.ms() + 1)).ms(), sequenceAfterLoss(through));
         return last;
     }
 
-    /** True if a key's position tells of no other loss than this one. */
+    /** True if a key's last id is explained by this loss, and so indicates no further one. */
     public static boolean isFenceOf(StoredLoss loss, Position position) {
         return !position.isAfter(loss.through()) || position.seq() == sequenceAfterLoss(loss.through());
     }
 
-    /** One of the highest node, which no stripe has. */
+    /** The sequence that identifies a loss by its end. It belongs to the highest node number, which no stripe has. */
     private static long sequenceAfterLoss(Position through) {
         return EventId.LOW_MASK - 2 - Math.floorMod(through.ms() + through.seq(), FENCE - 2);
     }
@@ -102,7 +107,7 @@ public final class Mint {
         return id;
     }
 
-    /** The last id given out, imported or passed over; {@link Position#ZERO} at first. */
+    /** The last id that was assigned, imported or skipped; {@link Position#ZERO} at first. */
     public Position last() {
         return last;
     }

@@ -19,7 +19,7 @@ public final class PackedChunks {
     /** With fewer events, a chunk of their own saves too little. */
     private static final int EVENTS_MIN = 20;
 
-    /** The JSON is written here once, to learn its places. */
+    /** A buffer to which a chunk's JSON is written once, to learn the events' offsets. */
     private byte[] scratch = new byte[0];
 
     /** True if each pack of an append can be a chunk. */
@@ -31,7 +31,11 @@ public final class PackedChunks {
                                 && pack.inflatedBytes() <= settings.chunkMaxBytes());
     }
 
-    /** @param events those of the pack */
+    /**
+     * Builds the chunk of a pack.
+     *
+     * @param events the pack's events
+     */
     Chunk chunk(Generation generation, Block pack, List<Event> events) {
         ChunkBuilder builder = ChunkBuilder.over(scratch, generation, events.size());
         events.forEach(builder::add);

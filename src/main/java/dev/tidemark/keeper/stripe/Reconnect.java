@@ -16,14 +16,15 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Brings a stripe back that was cut off from its live log. First Redis is made to refuse everything that may still be on its way: the fence.
- * Then the entries that Redis really holds are read. Also remembers since when the stripe is cut off, and the obstacle. The keeper's state
- * tells whether the stripe is cut off now. Owned by the {@link StripeKeeper}; on the keeper's event loop.
+ * Resumes a stripe that was cut off from its live log. First comes the fence, after which Redis refuses all writes that
+ * may still be in flight. Then the entries that Redis really holds are read. Also remembers since when the stripe is
+ * cut off, and why; the keeper's state shows whether it still is. Owned by the {@link StripeKeeper}; on the keeper's
+ * event loop.
  */
 public final class Reconnect {
     private static final Logger LOG = LoggerFactory.getLogger(Reconnect.class);
 
-    /** Pause after a look into Redis that failed. */
+    /** Pause before a failed request to Redis is retried. */
     public static final long RETRY_NS = 200_000_000;
 
     private final StripeContext context;
@@ -31,13 +32,13 @@ public final class Reconnect {
 
     private long sinceNs;
     private long retryAtNs;
-    /** The answer of Redis that made the last try fail; null if there was none. */
+    /** The error response of Redis that made the last try fail; null if there was none. */
     private @Nullable LiveLogException refusal;
 
     /** The failure of the last try, which is logged once; empty if the last try succeeded. */
     private String trouble = "";
 
-    /** The last entry at the start, and the position of the key at that time. */
+    /** The stripe's last entry at its opening. {@link #startPosition} is the key's last id at that time. */
     private Position startEntry = Position.ZERO;
 
     private Position startPosition = Position.ZERO;
@@ -45,13 +46,13 @@ public final class Reconnect {
     private long lackingSince = -1;
 
     private GivenOrdinals givenAtOpening = GivenOrdinals.NONE;
-    /** The same, and the ordinals of the appends that the last fence has shut out. */
+    /** {@link #givenAtOpening}, extended by the ordinals of the appends that the last fence has shut out. */
     private GivenOrdinals given = GivenOrdinals.NONE;
 
     private boolean hasLess;
-    /** The last fence if it was an ordinary id; else {@link Position#ZERO}. */
+    /** The last fence if it was an ordinary id, which marks a loss; otherwise {@link Position#ZERO}. */
     private Position evidence = Position.ZERO;
-    /** True if the next fence needn't tell of a loss. */
+    /** True if the archive has all events, so that the next fence needn't mark a loss. */
     private boolean isArchived;
 
     Reconnect(StripeContext context, StripeMemory memory) {
@@ -59,7 +60,7 @@ public final class Reconnect {
         this.memory = memory;
     }
 
-    /** Notes the last entry and the key's position at the opening of the stripe. */
+    /** Records the last entry and the key's position at the opening of the stripe. */
     void opened(Position keyPosition, GivenOrdinals given) {
         givenAtOpening = given;
         this.given = given;
@@ -67,7 +68,7 @@ public final class Reconnect {
         startPosition = keyPosition;
     }
 
-    /** Notes that the stripe is cut off from now on. The first try may come at once. */
+    /** Records that the stripe is cut off from now on. The first try may come at once. */
     void begin() {
         sinceNs = context.clock.monotonicNs();
         retryAtNs = sinceNs;
@@ -82,11 +83,14 @@ public final class Reconnect {
         return context.clock.monotonicNs() >= retryAtNs;
     }
 
-    /** Fences the stripe. Returns the keeper's entries above the last acknowledged one: nothing can be added to them any more. */
+    /**
+     * Fences the stripe, and returns the entries that Redis has after the last acknowledged one. After the fence, no
+     * append in flight can add to them.
+     */
     Future<List<Event>> resume(StripeAppender appender) {
         hasLess = false;
         Position lastEntry = memory.lastEntry();
-        // A fold doesn't end this, because the next owner of a cluster's shard has only what was uploaded.
+        // A fold doesn't clear this state, because the next owner of a cluster's shard has only what was uploaded.
         boolean stillLacking = memory.lastOrdinal() == lackingSince;
         boolean endsWithLoss = memory.losses().freeOrdinal() > memory.lastOrdinal();
         List<Event> found = new ArrayList<>();
@@ -101,7 +105,8 @@ public final class Reconnect {
                 .compose(there -> {
                     hasLess = hasLess(there, lastEntry);
                     lackingSince = hasLess ? memory.lastOrdinal() : lackingSince;
-                    // An ordinary id tells the next start that something is missing below it, until an event follows.
+                    // A fence with an ordinary id shows the next start that events are missing below it, until an event
+                    // follows.
                     boolean tells = (hasLess || endsWithLoss || stillLacking) && !isArchived;
                     Position fence = tells ? fenceThatTells(endsWithLoss) : context.mint.fence(0);
                     evidence = tells ? fence : Position.ZERO;
@@ -121,14 +126,20 @@ public final class Reconnect {
                 });
     }
 
-    /** Reads nothing if the key ends with the last acknowledged entry, unless that is one of the lost. */
+    /**
+     * Removes lost entries that have returned. Reads nothing if the key ends with the last acknowledged entry, unless
+     * that entry is one of the lost.
+     */
     private Future<LiveLogState> withoutReturned(StripeAppender appender, LiveLogState there) {
         boolean isCurrent = there.last().equals(context.acknowledged.entry())
                 && !given.isReturned(context.acknowledged.ordinal(), there.last());
         return isCurrent ? Future.succeededFuture(there) : given.removeReturned(context, appender, there);
     }
 
-    /** While no event follows a loss, all that Redis can lack lies below the end of that loss. */
+    /**
+     * A fence that marks a loss. If the stripe ends with a known loss, the fence names that one: everything that Redis
+     * can lack lies below its end.
+     */
     private Position fenceThatTells(boolean endsWithLoss) {
         return endsWithLoss
                 ? context.mint.fenceAfterLoss(0, memory.losses().all().get(0).through())
@@ -136,15 +147,18 @@ public final class Reconnect {
     }
 
     private boolean hasLess(LiveLogState there, Position lastEntry) {
-        // All stripes share W, so a stripe without new events since the start may rightly stand below W. The position
-        // that its key had at the start counts then.
+        // All stripes share the watermark, so a stripe without new events since the opening may correctly stand below
+        // it. The position that its key had at the opening counts then.
         Position known = lastEntry.equals(startEntry) ? startPosition : lastEntry;
         boolean newestIsGone =
                 lastEntry.isAfter(memory.watermark()) && there.last().isBefore(lastEntry);
         return !there.exists() || there.lastGenerated().isBefore(known) || newestIsGone;
     }
 
-    /** Notes that the archive has all events for good. True if the key still tells of a loss, which the next fence then ends. */
+    /**
+     * Records that the archive has all events durably. True if the key's fence still marks a loss; the next fence then
+     * removes that marker.
+     */
     boolean outdateEvidence() {
         isArchived = evidence.isAfter(memory.lastEvent());
         return isArchived;
@@ -155,7 +169,7 @@ public final class Reconnect {
         return hasLess;
     }
 
-    /** Notes that the last try has failed: the stripe is still cut off. */
+    /** Records that the last try has failed: the stripe is still cut off. */
     void failed(Throwable cause) {
         String why = String.valueOf(cause.getMessage());
         if (!why.equals(trouble)) {
@@ -164,14 +178,14 @@ public final class Reconnect {
         trouble = why;
         refusal = cause instanceof LiveLogException answer && answer.kind().isAnswer() ? answer : null;
         context.loop.notOpened(cause);
-        // Others put something under one stream's key: health warns of that, and the server stays ready.
+        // Foreign data under one stream's key doesn't count as stuck: health only warns, and the server stays ready.
         if (lastsTooLong() && (refusal == null || refusal.kind() != LiveLogException.Kind.WRONG_KEY)) {
             context.loop.counters.stuck.failed(context.stripe, why, context.clock.monotonicNs());
         }
         retryAtNs = context.clock.monotonicNs() + RETRY_NS;
     }
 
-    /** The answer to an append that comes when {@link #lastsTooLong} is true. */
+    /** The response to an append that arrives when {@link #lastsTooLong} is true. */
     Problem outOfReach(Stored stored) {
         LiveLogException said = refusal;
         if (said != null && !said.kind().retryable()) {
@@ -181,7 +195,7 @@ public final class Reconnect {
         return Problem.unavailable(stored, "the live log can't be reached" + (why.isEmpty() ? "" : ": " + why));
     }
 
-    /** The obstacle for people; empty if unknown. */
+    /** The reason why the stripe can't resume, for messages; empty if unknown. */
     String obstacle() {
         LiveLogException said = refusal;
         String why = said == null ? context.loop.trouble() : String.valueOf(said.getMessage());

@@ -19,7 +19,7 @@ public final class StripeContext {
 
     public final StripeId stripe;
     public final KeeperStream stream;
-    /** The part of the state that everybody sees. */
+    /** The part of the state that other threads read. */
     public final KeeperStream.Stripe published;
 
     public final KeeperLoop loop;
@@ -43,8 +43,8 @@ public final class StripeContext {
     }
 
     /**
-     * Time for new ids: the wall clock, but never below the time of the last id. Only ids that were given out leave a trace here, so a
-     * clock that was wrong while nothing was stored changes nothing.
+     * The time for new ids: the wall clock, but never below the time of the last id. Only assigned ids raise this
+     * bound, so a clock that was wrong while nothing was stored changes nothing.
      */
     public long nowMs() {
         Siblings siblings = stream.siblings;
@@ -52,7 +52,7 @@ public final class StripeContext {
         return Math.max(Math.max(reachedMs, mint.last().ms()), timeMs);
     }
 
-    /** Notes that new ids must have at least this time. */
+    /** Records that new ids must have at least this time. */
     public void reached(long ms) {
         reachedMs = Math.max(reachedMs, ms);
     }
@@ -62,7 +62,7 @@ public final class StripeContext {
         return (clock.monotonicNs() - ns) / 1_000_000;
     }
 
-    /** Lets go of the last acknowledged entry of a deleted stream. */
+    /** Forgets the last acknowledged entry of a deleted stream. */
     public void forgetAcknowledged() {
         acknowledged.forget();
     }
@@ -84,9 +84,9 @@ public final class StripeContext {
     }
 
     /**
-     * Moves entries of others to quarantine; returns the highest of them, or {@link Position#ZERO} if there were none.
+     * Moves foreign entries to quarantine; returns the highest of them, or {@link Position#ZERO} if there were none.
      *
-     * @param everything true if no entry above {@code after} is ours, whatever it looks like
+     * @param everything true if all entries above {@code after} are foreign, whatever they look like
      */
     Future<Position> quarantine(StripeAppender appender, Position after, boolean everything) {
         return appender.quarantine(stripe, after, everything, PAGE).compose(page -> {

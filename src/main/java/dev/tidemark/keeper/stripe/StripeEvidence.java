@@ -26,8 +26,8 @@ record StripeEvidence(
     record Stripe(int index, int stripes, boolean isYoung, boolean isEndKnown) {}
 
     /**
-     * @param lastId the highest id that the predecessor may have given
-     * @param isAllFolded true if the predecessor stopped in order, with everything folded
+     * @param lastId the highest id that the previous process may have assigned
+     * @param isAllFolded true if the previous process stopped cleanly, with everything folded
      * @param suspected end of the losses that may have hit all streams of the shard, or the whole member
      */
     record Start(Position lastId, boolean isAllFolded, Position suspected) {}
@@ -41,8 +41,8 @@ record StripeEvidence(
     record Acknowledged(Position entry, long ordinal, boolean isExact) {}
 
     /**
-     * @param newestOrdinal of the newest entry; 0 if there is none, if that isn't ours, or if no rule needs it
-     * @param copiedWatermark W as a fold has copied it to Redis; {@link Position#ZERO} if no rule needs it
+     * @param newestOrdinal of the newest entry; 0 if there is none, if that entry is foreign, or if no rule needs it
+     * @param copiedWatermark the watermark that a fold has written to Redis; {@link Position#ZERO} if no rule needs it
      */
     record Key(LiveLogState state, long newestOrdinal, Position copiedWatermark) {}
 

@@ -8,16 +8,21 @@ import dev.tidemark.keeper.append.AppendQueue;
 import dev.tidemark.runtime.Clock;
 
 /**
- * The position up to which a stripe's order is final: no event comes at or below it any more. In a stream with one stripe and no acceptance
- * window, this is the newest event. In other streams, this is the lowest of three positions: just below the lowest id in flight, the end of
- * the last millisecond before clock − window, and the stream's newest event. The frontier passes events, but no time in which nothing was
- * stored, so a clock that was wrong meanwhile leaves no trace. The frontier never goes back, and new ids always lie above it. Owned by the
- * {@link StripeMemory}; on the keeper's event loop.
+ * The position up to which a stripe's order is final: no new event gets an id at or below it. It never goes back. In a
+ * stream with one stripe and no acceptance window, it is the newest event. Owned by the {@link StripeMemory}; on the
+ * keeper's event loop.
+ *
+ * <p>In other streams, it is the lowest of three positions: just below the lowest id in flight, the end of the last
+ * millisecond before clock − window, and the stream's newest event. So the frontier doesn't advance while nothing is
+ * stored, and a clock that was wrong meanwhile leaves no trace.
  *
  * <p>A member of a spread stream counts the position that it was asked to reach as the stream's newest event.
  */
 public final class StripeFrontier {
-    /** Shortest pause between two steps that put a member's ids ahead of the clock. So members can't drive each other away from it. */
+    /**
+     * Shortest pause between two steps that put a member's ids ahead of the clock. So members can't push each other
+     * ever further ahead.
+     */
     private static final long STEP_AHEAD_MS = 2;
 
     private final StripeContext context;
@@ -28,14 +33,17 @@ public final class StripeFrontier {
     private Position frontier;
     /** Id of the newest acknowledged event. */
     private Position tail;
-    /** The newest acknowledged entry of the stream that this stripe knows of, and the monotonic time since then. */
+    /**
+     * The newest acknowledged entry of the stream that this stripe knows of. {@link #newestNs} is when it learned of
+     * that entry.
+     */
     private Position newest;
 
     private long newestNs;
     /** The wall clock minus the window: events that claim a later time are inside the window. */
     private long openFromMs = Long.MIN_VALUE;
 
-    /** Monotonic time of the last such step. */
+    /** Monotonic time of the last step that put ids ahead of the clock. */
     private long steppedNs;
 
     /**
@@ -69,7 +77,7 @@ public final class StripeFrontier {
         return openFromMs;
     }
 
-    /** Notes an event that was acknowledged, or found at the start. */
+    /** Records an event that was acknowledged, or found at the opening. */
     void acknowledged(Event event) {
         tail = Position.max(tail, event.id());
         reached(event.entry());
@@ -80,7 +88,7 @@ public final class StripeFrontier {
         frontier = Position.max(frontier, lostThrough);
     }
 
-    /** Notes an acknowledged entry of the stream, if that is the newest. */
+    /** Records an acknowledged entry of any stripe of the stream, if it is the newest. */
     private void reached(Position entry) {
         if (entry.isAfter(newest)) {
             newest = entry;
@@ -114,7 +122,7 @@ public final class StripeFrontier {
         }
         // Later events get no ids below this, even if ids are ahead of the clock.
         target = Position.max(target, EventId.lastBefore(newest.ms() - windowMs));
-        // The frontier stays below H, because it starts there after a kill.
+        // The frontier stays below the id reservation's limit, because it starts there after a kill.
         raise(Position.min(target, EventId.lastBefore(context.loop.reservation.highMs() - 1)));
         raise(stream.folding.finalEarly());
     }

@@ -27,23 +27,24 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The single owner of a stripe. Gives each event an id and an ordinal, appends the event to Redis, and then keeps it in memory for readers
- * and the fold.
+ * The single owner of a stripe. Assigns each event an id and an ordinal, appends the event to Redis, and then keeps it
+ * in memory for readers and the fold.
  *
- * <p>An append first comes to the {@link AppendQueue}, where it waits, is refused, or goes on. {@link EventNumbering} gives the events their
- * ids and ordinals, and Redis stores them. Answers come in order. After the answer, {@link StripeMemory} publishes the events, and only
- * then the client gets its answer: an acknowledged event is always stored and visible. These parts share a {@link StripeContext}, and none
- * of them knows the keeper. The keeper's state decides what happens when:
+ * <p>An append first enters the {@link AppendQueue}, where it waits, is refused, or continues. {@link EventNumbering}
+ * assigns the ids and ordinals, and Redis stores the events. Redis responds in order. {@link StripeMemory} then
+ * publishes the events, and only after that the client gets its response: an acknowledged event is always stored and
+ * visible. These parts share a {@link StripeContext}, and none of them knows the keeper. The keeper's state decides
+ * what happens when:
  *
  * <pre>
  *          append or read              opened                 connection lost, key gone, foreign id
  *   COLD ───────────────> OPENING ─────────────> OPEN ────────────────────────────────> PARTED
  *    ^                       │                     ^                                       │ connected, all
- *    └────── failed ─────────┘                     └──────────── RESUMING <────────────────┘ answers in
+ *    └────── failed ─────────┘                     └──────────── RESUMING <────────────────┘ responses in
  *                                                   fenced, outcome of open appends known
  * </pre>
  *
- * A lost connection leaves the outcome of the appends in flight open. So the stripe is fenced before anything else is appended: Redis then
+ * A lost connection leaves the outcome of the appends in flight unknown. So the stripe is fenced before anything else is appended: Redis then
  * refuses whatever the old connection may still deliver. After that, the keeper reads what Redis really holds, acknowledges the appends
  * that are there, and sends the others again.
  *
@@ -52,7 +53,10 @@ import org.slf4j.LoggerFactory;
 public final class StripeKeeper extends StripeOwner {
     private static final Logger LOG = LoggerFactory.getLogger(StripeKeeper.class);
 
-    /** Time for which such appends may still reach Redis. Until then the key must stay, because its fence refuses them. */
+    /**
+     * How long an append from a broken connection may still reach Redis. Until then the key must stay, because its
+     * fence refuses such appends.
+     */
     private static final long STRAY_MS = 600_000;
 
     private static final List<PendingAppend> NONE = List.of();
@@ -78,10 +82,10 @@ public final class StripeKeeper extends StripeOwner {
     private State state = State.COLD;
     /** Monotonic time of the last connection that was lost with appends in flight; 0 if there was none. */
     private long partedNs;
-    /** Completes with the outcome of the opening that is under way, or that comes next. */
+    /** Completes with the outcome of the opening that is in progress, or that comes next. */
     private Promise<Void> opening = Promise.promise();
 
-    /** The last opening or resuming, maybe still under way: it may still create the key. */
+    /** The last opening or resumption. If it is still in progress, it may create the key. */
     private Future<Void> lastTransition = Future.succeededFuture();
 
     /** @param lastBreakdown the failure of the keeper that this one replaces */
@@ -149,7 +153,7 @@ public final class StripeKeeper extends StripeOwner {
                     }));
             loop.asked();
         } else {
-            // The append was refused, or waits: for ids, or for what is known of its producer.
+            // The append was refused, or waits: for reserved ids, or for its producer's history.
             restoreProducers();
         }
     }
@@ -173,7 +177,7 @@ public final class StripeKeeper extends StripeOwner {
         }
     }
 
-    /** Looks up the stored requests of producers, when the first request of one comes after the opening. */
+    /** Looks up the stored requests of producers, when the first request of a producer arrives after the opening. */
     private void restoreProducers() {
         StripeAppender appender = loop.appender();
         if (state == State.OPEN && appender != null && queue.wantsHistory()) {
@@ -181,7 +185,7 @@ public final class StripeKeeper extends StripeOwner {
         }
     }
 
-    // ---- answers ----
+    // ---- responses ----
 
     private void acknowledged(PendingAppend append) {
         loop.answered();
@@ -203,7 +207,7 @@ public final class StripeKeeper extends StripeOwner {
         context.appended(append.minted.size(), append.bytes);
         Event last = append.minted.get(append.minted.size() - 1);
         context.acknowledged.acknowledged(last.entry(), last.ordinal());
-        // A loss at the opening has left the note in doubt until now.
+        // A loss at the opening may have left the stored acknowledgement uncertain until now.
         context.acknowledged.certain(true);
         queue.stored(append);
         if (append.finishes) {
@@ -211,7 +215,10 @@ public final class StripeKeeper extends StripeOwner {
         }
     }
 
-    /** Until its finish is folded, a loss of Redis would open the stream again. */
+    /**
+     * Requests an immediate fold of a finished stream. Until the finish is folded, a loss of Redis would reopen the
+     * stream.
+     */
     private void foldIfFinished() {
         if (stream.finish() != null) {
             var unused = memory.seal();
@@ -231,8 +238,7 @@ public final class StripeKeeper extends StripeOwner {
             append.decidedByFence = true;
             part();
         } else if (failure.kind().asksForFence()) {
-            // The append keeps its place among those in flight. Once the stripe is fenced, they are all sent again in
-            // order.
+            // The append stays among those in flight. Once the stripe is fenced, they are all sent again in order.
             LOG.warn("stripe {}: {}; it is fenced again", context.stripe, failure.getMessage());
             append.decidedByFence = true;
             append.refusedForNow = true;
@@ -268,7 +274,11 @@ public final class StripeKeeper extends StripeOwner {
 
     // ---- unexpected failures ----
 
-    /** @param concerned appends that the step deals with, and that are held nowhere else */
+    /**
+     * Runs a step, and treats any exception as a {@link Breakdown}.
+     *
+     * @param concerned appends that the step handles, and that are held nowhere else
+     */
     private void guard(List<PendingAppend> concerned, Runnable step) {
         try {
             step.run();
@@ -277,7 +287,7 @@ public final class StripeKeeper extends StripeOwner {
         }
     }
 
-    /** Handles an unexpected failure: answers all appends, and lets another keeper take over. */
+    /** Handles an unexpected failure: fails all appends, and lets another keeper take over. */
     private void breakDown(Throwable failure, List<PendingAppend> concerned) {
         Breakdown now = lastBreakdown.next(context.stripe, failure, loop.clock.monotonicNs(), context.mint.last());
         concerned.forEach(append -> append.abandon(now.problem(Problem.Stored.UNKNOWN)));
@@ -427,8 +437,8 @@ public final class StripeKeeper extends StripeOwner {
     }
 
     /**
-     * Goes on after a fence. Nothing can change below the fence any more, so the entries that Redis holds decide the outcome of the open
-     * appends.
+     * Continues after a fence. Nothing can change below the fence any more, so the entries that Redis holds decide the
+     * outcome of the appends in flight.
      */
     private void resumed(List<PendingAppend> open, List<Event> found) {
         TreeSet<Position> entries = new TreeSet<>();
@@ -436,7 +446,8 @@ public final class StripeKeeper extends StripeOwner {
         List<PendingAppend> stored = new ArrayList<>();
         List<PendingAppend> notStored = new ArrayList<>();
         for (PendingAppend append : open) {
-            // An append is stored as a whole; others may have removed some of its entries since.
+            // An append is stored atomically, so one entry is enough. Other programs may have removed some of its
+            // entries since.
             Position first = entries.ceiling(append.firstEntry());
             (first == null || first.isAfter(append.lastEntry()) ? notStored : stored).add(append);
         }
@@ -502,7 +513,7 @@ public final class StripeKeeper extends StripeOwner {
         return isQuiet() && !lossRecord.isDue() ? memory.tickMs() : Math.min(Keeper.TICK_MS_SEALING, memory.tickMs());
     }
 
-    /** Thousands of streams may wait for nothing but the seal of their chunk. */
+    /** Skips ticks until the active chunk is due, because thousands of streams may have no other deadline. */
     @Override
     public long sleepMs() {
         return state == State.OPEN && isQuiet() ? memory.sealsInMs() : 0;
@@ -537,7 +548,8 @@ public final class StripeKeeper extends StripeOwner {
                 && !memory.lastEvent().isAfter(folded)
                 && !stream.losses.atEnd().isAfter(lostThrough);
         if (isArchived && reconnect.outdateEvidence()) {
-            // The key of an idle stream may stay, and its next opening would announce a gap.
+            // Fence again to remove the marker of a loss. An idle stream's key may stay, and its next opening would
+            // report a gap.
             part();
             tryResume();
             return false;

@@ -29,14 +29,15 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Holds the acknowledged events of one stripe in memory, and knows how far they are final and folded. Takes new events and publishes them,
- * moves final ones into the timeline, seals chunks, and releases folded ones. The timeline exists from the opening until the stripe is
- * closed. Owned by the {@link StripeKeeper}; on the keeper's event loop.
+ * Holds the acknowledged events of one stripe in memory, and knows how far they are final and folded. Final events lie
+ * in the <i>timeline</i>, a list of chunks in id order. This class takes new events and publishes them, moves final
+ * ones into the timeline, seals chunks, and releases folded ones. The timeline exists from the opening until the stripe
+ * is closed. Owned by the {@link StripeKeeper}; on the keeper's event loop.
  */
 public final class StripeMemory {
     private static final Logger LOG = LoggerFactory.getLogger(StripeMemory.class);
 
-    /** Bounds the time for which the keeper copies the events of one read. */
+    /** Most bytes that {@link #remember} takes from one read, because copying them blocks the event loop. */
     private static final long REMEMBERED_BYTES_MAX = 8 << 20;
 
     private final StripeContext context;
@@ -54,7 +55,7 @@ public final class StripeMemory {
 
     private Position watermark = Position.ZERO;
     private Position lastEvent = Position.ZERO;
-    /** Only this class changes the list. */
+    /** The stripe's losses. Only this class changes the list. */
     private Losses losses = Losses.NONE;
 
     /** Highest acknowledged ordinal. */
@@ -66,7 +67,10 @@ public final class StripeMemory {
     /** Monotonic time at which the stripe was last used. */
     private long usedNs;
 
-    /** The oldest sealed chunk that {@link MemoryRelief} knows of, and the place that the stripe has there. */
+    /**
+     * The oldest sealed chunk that {@link MemoryRelief} knows of. {@link #place} is the stripe's entry in that class's
+     * queue.
+     */
     private @Nullable Chunk oldest;
 
     private MemoryRelief.@Nullable Oldest place;
@@ -108,13 +112,13 @@ public final class StripeMemory {
         usedNs = context.clock.monotonicNs();
         Siblings siblings = stream.siblings;
         if (siblings != null) {
-            // Readers of the whole stream may have been told that this frontier is final.
+            // This frontier may have been reported to readers of the whole stream as final.
             context.reached(frontier().position().ms() + 1);
             siblings.opened(context.nowMs());
         }
     }
 
-    /** Begins behind the archive, with nothing in memory. */
+    /** Opens the stripe at the archive's end, with nothing in memory. */
     void openEmpty(Archived archived) {
         watermark = archived.watermark();
         lastOrdinal = archived.lastOrdinal();
@@ -124,7 +128,7 @@ public final class StripeMemory {
         usedNs = context.clock.monotonicNs();
     }
 
-    /** The first frontier. New ids must lie above everything that the predecessor may have called final. */
+    /** The first frontier. New ids must lie above everything that the previous process may have reported as final. */
     private Position frontierAtStart() {
         long windowMs = stream.settings().acceptanceWindowMs();
         Position before = stream.createdHere()
@@ -142,8 +146,8 @@ public final class StripeMemory {
     }
 
     /**
-     * Opens the acceptance window that the stream got. All existing events are final, and claimed times count for new ones. Events in
-     * flight have ids of their arrival, so nothing waits for them.
+     * Applies a stream's new acceptance window. All existing events are final, and claimed times count for new ones.
+     * Events in flight have ids of their arrival, so nothing waits for them.
      */
     void openWindow() {
         if (timeline != null && window == null && stream.settings().acceptanceWindowMs() > 0) {
@@ -155,7 +159,7 @@ public final class StripeMemory {
         }
     }
 
-    /** Releases everything for good. */
+    /** Releases all events, and closes the stripe's memory permanently. */
     void close() {
         timeline = null;
         window = null;
@@ -178,7 +182,7 @@ public final class StripeMemory {
         return Objects.requireNonNull(frontier, "frontier of an open stripe");
     }
 
-    /** Decides the places of events; null if events stand in the order of their arrival. */
+    /** The acceptance window; null if events stand in the order of their arrival. */
     @Nullable
     public AcceptanceWindow window() {
         return window;
@@ -224,14 +228,14 @@ public final class StripeMemory {
 
     // ---- acknowledged events ----
 
-    /** Takes acknowledged events, the newest of the stripe. Others see them only after {@link #publish}. */
+    /** Takes acknowledged events, the newest of the stripe. Readers see them only after {@link #publish}. */
     void store(List<Event> acknowledged) {
         acknowledged.forEach(this::store);
         releaseFolded(depth.events());
         usedNs = context.clock.monotonicNs();
     }
 
-    /** Takes the events of an append. Large packs stay with them if the fold can write these as they are. */
+    /** Takes the events of an append. Large packs are kept beside the events if the fold can write them unchanged. */
     void store(NewEntries acknowledged) {
         if (staysPacked(acknowledged)) {
             storePacked(acknowledged);
@@ -280,7 +284,7 @@ public final class StripeMemory {
         }
     }
 
-    /** Notes that the stream's record may have got a loss. */
+    /** Marks the loss that the stream's record has by now as recorded. */
     void recorded() {
         StoredLoss stored = stream.record().loss(index);
         losses = losses.advanced(
@@ -315,7 +319,7 @@ public final class StripeMemory {
         }
     }
 
-    /** Shows others the acknowledged events, and how far order is final. */
+    /** Publishes a new snapshot, with the acknowledged events and the frontier. */
     void publish() {
         if (window != null) {
             settle(window.arrivals());
@@ -346,7 +350,7 @@ public final class StripeMemory {
      */
     private void settle(ArrivalLog arrivals) {
         if (holdsTooMuch()) {
-            // All stripes must follow, or none of these events could be folded.
+            // All stripes must end their windows early too, or none of these events could be folded.
             stream.folding.finalEarly(arrivals.excess(provisionalBytesMax()));
         }
         advance();
@@ -383,7 +387,10 @@ public final class StripeMemory {
         stream.folding.redisLacks(Position.max(lastEvent, watermark));
     }
 
-    /** Lets the events in the acceptance window be folded now. Only for a loss that is certain, because it makes other events late. */
+    /**
+     * Lets the events in the acceptance window be folded now. Use it only for a certain loss, because it makes other
+     * events late.
+     */
     void endWindow() {
         if (window != null) {
             stream.folding.endWindow();
@@ -407,7 +414,10 @@ public final class StripeMemory {
                 && (context.nowMs() - active.ms(0) >= durationMs || context.sinceMs(activeSinceNs) >= durationMs);
     }
 
-    /** Moves the frontier. True if it can pass an event of the stream that the published one hasn't passed. */
+    /**
+     * Moves the frontier. True if it has passed an event that the published frontier hasn't, so that a new snapshot is
+     * needed.
+     */
     private boolean moveFrontier() {
         Position published = stream.snapshot(index).frontier();
         if (!movesWithTime() || !Position.max(stream.newest(), stream.reached()).isAfter(published)) {
@@ -438,7 +448,10 @@ public final class StripeMemory {
         return timeline.hasActive() ? Math.min(Keeper.TICK_MS_SEALING, sealingMs) : Keeper.TICK_MS_MAX;
     }
 
-    /** Time until the active chunk is due, if nothing else waits for time to pass; at most a second, because settings may change. */
+    /**
+     * Time until the active chunk is due, if the stripe has no other deadline; otherwise 0. At most a second, because
+     * settings may change.
+     */
     long sealsInMs() {
         long leftMs = stream.settings().chunkDurationMs() - context.sinceMs(activeSinceNs);
         return tickMs() == Keeper.TICK_MS_SEALING ? Math.min(1_000, leftMs) : 0;
@@ -456,7 +469,7 @@ public final class StripeMemory {
     // ---- releasing memory ----
 
     /**
-     * Notes that everything up to W is in the archive.
+     * Records that all events up to the new watermark are in the archive, and releases those that aren't needed.
      *
      * @param newArchivedOrdinal the archive accounts for all ordinals up to this one
      */
@@ -519,7 +532,10 @@ public final class StripeMemory {
         }
     }
 
-    /** Takes folded events back that a read has found below memory. Refuses them if they don't join what is here, or if they are too large. */
+    /**
+     * Caches archived events that a read has fetched from below memory. Ignores them if they don't adjoin the events
+     * here, or if they are too large.
+     */
     void remember(List<Slice> found) {
         ChunkLog chunks = timeline();
         List<Slice> older = Slice.through(found, chunks.floor());
@@ -537,7 +553,7 @@ public final class StripeMemory {
         }
     }
 
-    /** True if events are folded, and their ordinals lead up to one without a hole. */
+    /** True if the events are archived, and their ordinals run up to {@code ordinal} without a hole. */
     private boolean joins(List<Slice> older, long ordinal) {
         long next = ordinal - Slice.count(older);
         for (Slice slice : older) {
@@ -567,7 +583,10 @@ public final class StripeMemory {
         return freed;
     }
 
-    /** Time at which the chunk ends that leaves memory next under pressure; {@link Long#MAX_VALUE} if none can leave. */
+    /**
+     * The end time of the chunk that would be released next under memory pressure; {@link Long#MAX_VALUE} if none can
+     * be.
+     */
     public long nextLeavesMs(boolean unfoldedToo) {
         Position end = timeline == null || timeline.sealed() == 0
                 ? Position.MAX
@@ -576,7 +595,7 @@ public final class StripeMemory {
     }
 
     /**
-     * Releases the oldest sealed chunks, even if tails would like to have them. Releases at least one, if one can leave.
+     * Releases the oldest sealed chunks, even if tails need them. Releases at least one if possible.
      *
      * @param bytesWanted heap bytes after which enough is free
      * @param untilMs chunks that end later than this time stay, except for the first one
@@ -595,8 +614,9 @@ public final class StripeMemory {
     }
 
     /**
-     * The position up to which chunks may leave memory. Folded events may always leave. Others may leave only if they are final, the live
-     * log is in id order, and Redis can be read. Adopted streams have no live log.
+     * The position up to which chunks may leave memory. Folded events may always leave. Others may leave only if they
+     * are final, the live log is in id order, and Redis can be read. With an acceptance window it isn't in id order,
+     * and finding one id would mean reading a whole window. Adopted streams have no live log.
      */
     private Position mayLeaveThrough(boolean unfoldedToo) {
         boolean isLogged = window == null && !stream.id().generation().isAdopted();

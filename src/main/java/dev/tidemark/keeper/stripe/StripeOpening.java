@@ -37,13 +37,17 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Opens a stripe at its first use after a start. Asks the archive for W, fences the stripe above everything that the predecessor may have
- * minted, and loads the newest entries into memory. Older unfolded entries stay in Redis, where the fold reads them. On the way it gathers
- * the {@link StripeEvidence}, from which {@link LossRules} decides. The fields that others see are the result. On the keeper's event loop.
+ * Opens a stripe at its first use after a start. Reads the archive's watermark, fences the stripe above every id that
+ * the previous process may have assigned, and loads the newest entries into memory. Older unfolded entries stay in
+ * Redis, where the fold reads them. It also gathers the {@link StripeEvidence}, from which {@link LossRules} decides.
+ * The fields that aren't private hold the result. On the keeper's event loop.
  */
 public final class StripeOpening {
     private static final Logger LOG = LoggerFactory.getLogger(StripeOpening.class);
-    /** Most events that are loaded. Where memory follows the readers, a short tail is enough of the folded ones. */
+    /**
+     * Most events that are loaded. If memory adapts to the readers ({@link TailDepth#followsReaders}), fewer folded
+     * ones are enough.
+     */
     private static final int NEWEST_EVENTS = 1_000;
 
     static final long NEWEST_BYTES = 1 << 20;
@@ -59,16 +63,16 @@ public final class StripeOpening {
     private final Breakdown before;
 
     private final LastAcknowledged.Stripe acknowledged;
-    /** Null for a stream that was just created, where nothing is asked. */
+    /** Null for a stream that was just created, which is opened without any request. */
     private @Nullable StripeEvidence evidence;
 
     private final List<Event> aroundRecorded = new ArrayList<>(0);
     private long newestBytes;
     private @Nullable Event last;
-    /** True if events may be lost after all others. */
+    /** True if events may be lost after the newest one that was found. */
     private boolean lacksEnd;
 
-    /** True if Redis has gone back to before the start, while the last acknowledged entry is in doubt. */
+    /** True if Redis has gone back to a state from before the start, while the last acknowledged entry is uncertain. */
     private boolean isRedisOlder;
 
     public final ArchivedState.Archived archived;
@@ -80,7 +84,7 @@ public final class StripeOpening {
     Position floor;
     /** Ordinal of the newest event at or below the floor. */
     long floorOrdinal;
-    /** Id of the newest event; W if {@link #windowed}. */
+    /** Id of the newest event; the watermark if {@link #windowed}. */
     Position tail;
     /** Ordinal of the newest event. */
     public long lastOrdinal;
@@ -100,7 +104,7 @@ public final class StripeOpening {
     @Nullable
     Finish finish;
 
-    /** The highest sequence that the newest events tell; null if they have none. */
+    /** The highest writer's sequence that the newest events carry; null if they have none. */
     public @Nullable String sequence;
 
     private StripeOpening(
@@ -130,7 +134,7 @@ public final class StripeOpening {
         if (appender == null) {
             return Future.failedFuture(Problem.unavailable(Problem.Stored.NO, "the live log can't be reached"));
         }
-        // The empty key of a young stream that was made within the last second has nothing to ask for.
+        // A young stream that was created within the last second has an empty key, so no request is needed.
         boolean isJustCreated =
                 context.stream.isNewAndYoung() && Math.abs(context.clock.wallMs() - context.stream.createdMs()) < 1_000;
         if (isJustCreated && !before.happened()) {
@@ -153,7 +157,10 @@ public final class StripeOpening {
                 });
     }
 
-    /** Redis may have lost or trimmed the finish, or the event with the sequence. */
+    /**
+     * Reads the finish and the sequence from the archive's newest event, because Redis may have lost or trimmed that
+     * event.
+     */
     private Future<Void> findArchivedFinish() {
         return !context.stream.life.mayEnd() || archived.watermark().equals(Position.ZERO)
                 ? Future.succeededFuture()
@@ -164,10 +171,10 @@ public final class StripeOpening {
                 });
     }
 
-    /** Notes the newest entry that was found as acknowledged. */
+    /** Stores the newest entry that was found as the last acknowledged one. */
     void noteNewest() {
         Position entry = last == null ? Position.ZERO : last.entry();
-        // A stop of the machine may have taken the whole note.
+        // A crash of the machine may have lost the stripe's stored acknowledgement entirely.
         boolean wasCertain = acknowledged.ordinal() >= 0 && acknowledged.isCertain();
         if (acknowledged.ordinal() < 0 || entry.isAfter(acknowledged.entry())) {
             acknowledged.acknowledged(entry, last == null ? 0 : last.ordinal());
@@ -192,12 +199,13 @@ public final class StripeOpening {
     // ---- fence ----
 
     /**
-     * Fences the stripe. That isn't needed after a clean stop, or in a stream created since the start, because nothing of a predecessor can
-     * still arrive. After a loss the fence is an ordinary id, which keeps the evidence of the loss until an event follows.
+     * Fences the stripe. That isn't needed after a clean stop, or in a stream created since the start, because no write
+     * of a previous process can still arrive. After a loss the fence is an ordinary id, which keeps the evidence of the
+     * loss until an event follows.
      */
     private Future<StripeEvidence> fence() {
-        // If later acknowledgements may be missing in the record, the recorded entry may be folded and trimmed by now.
-        // Then the key needn't hold it.
+        // If later acknowledgements may be missing, the stored entry may be folded and trimmed by now. Then the key
+        // needn't hold it.
         boolean mustBeThere = isLastKnown() || acknowledged.ordinal() > archived.lastOrdinal();
         Witness witness = mustBeThere ? acknowledged.witness() : Witness.NONE;
         Future<Boolean> wentBack = acknowledged.isCertain()
@@ -236,8 +244,8 @@ public final class StripeOpening {
     }
 
     /**
-     * Puts the key's position at the end of the loss if that shuts out all earlier writers, and otherwise above. An opening without the
-     * stored loss takes that position for the loss's end.
+     * Fences a stripe that ends with a loss. The key's last id is set to the loss's end if that shuts out all earlier
+     * writers, and otherwise higher. An opening that lacks the stored loss takes that id as the loss's end.
      */
     private Future<Void> fenceAtLoss(LiveLogState there, Position lost) {
         mint.startAfter(lost);
@@ -272,7 +280,10 @@ public final class StripeOpening {
                         : Future.succeededFuture(found));
     }
 
-    /** Reads the first entries above W only if the key ends inside the recorded loss. */
+    /**
+     * Applies {@link GivenOrdinals#andRepeats}. The entries above the watermark are read only if the key ends inside
+     * the recorded loss.
+     */
     private Future<GivenOrdinals> withRepeats(GivenOrdinals given, StripeEvidence found) {
         StoredLoss loss = found.recorded();
         Position end = found.key().state().last();
@@ -281,7 +292,7 @@ public final class StripeOpening {
                 || end.isAfter(loss.through())) {
             return Future.succeededFuture(given);
         }
-        // After the end of a window, the archive doesn't report which of its ordinals are open.
+        // Once a stream's window is removed, the archive doesn't report which of its ordinals are open.
         boolean hasWindow = context.stream.settings().acceptanceWindowMs() > 0;
         return appender.range(context.stripe, archived.watermark(), Position.MAX, StripeContext.PAGE)
                 .map(page -> hasWindow || areInOrder(page.events())
@@ -295,7 +306,7 @@ public final class StripeOpening {
 
     /** The ordinals that the archive and this opening have assigned. */
     GivenOrdinals given() {
-        // An append of the predecessor may have arrived between the evidence and the fence.
+        // An append of the previous process may have arrived between the evidence and the fence.
         Position found = Position.max(
                 evidence == null ? Position.ZERO : evidence.newest(), last == null ? Position.ZERO : last.entry());
         GivenOrdinals given = GivenOrdinals.of(archived, context.stream.stripes())
@@ -354,7 +365,8 @@ public final class StripeOpening {
             return loadUnfolded();
         }
         return loadNewest(Position.MAX).compose(whole -> {
-            // False if the stream had an acceptance window until shortly before its last process ended.
+            // Entries are out of order if the stream had an acceptance window until shortly before its last process
+            // ended.
             if (!areInOrder(newest)) {
                 return loadUnfolded();
             }
@@ -365,7 +377,7 @@ public final class StripeOpening {
 
     /** Reads backwards until enough is loaded; true if the whole live log was read. */
     private Future<Boolean> loadNewest(Position below) {
-        // At first nobody knows how large the entries are.
+        // The first page is short, because the entries' size isn't known yet.
         int count = newest.isEmpty() ? TailDepth.SHORT : StripeContext.PAGE;
         return appender.rangeReverse(context.stripe, below, Position.ZERO, count)
                 .compose(page -> {
@@ -383,7 +395,11 @@ public final class StripeOpening {
                 });
     }
 
-    /** @param loadedAll true if these are all entries of the live log */
+    /**
+     * Derives the result from the loaded entries of a stream without a window.
+     *
+     * @param loadedAll true if these are all entries of the live log
+     */
     private void takeNewest(boolean loadedAll) {
         boolean all = dropWhatTheArchiveContinues() || loadedAll;
         last = newest.peekLast();
@@ -399,9 +415,9 @@ public final class StripeOpening {
     }
 
     /**
-     * Drops loaded events that don't join the later ones; true if there were any. If Redis came back with less than was folded, its entries
-     * at or below W end somewhere before W. Memory must not join those to later events. Entries from before a loss may have returned
-     * with ordinals that the archive has for other events.
+     * Drops loaded events that don't adjoin the later ones; true if there were any. There are two causes. If Redis came
+     * back with less than was folded, its archived entries end before the watermark. And entries from before a loss may
+     * have returned, with ordinals that the archive has for other events.
      */
     private boolean dropWhatTheArchiveContinues() {
         long next = archived.lastOrdinal();
@@ -441,13 +457,17 @@ public final class StripeOpening {
         windowed = true;
         last = newest.peekLast();
         newest.forEach(event -> lastOrdinal = Math.max(lastOrdinal, event.ordinal()));
-        // A lost event that has returned at or below W can't be archived, so it still counts as missing.
+        // A lost event that has returned at or below the watermark can't be archived, so it still counts as missing.
         newest.removeIf(event -> !event.id().isAfter(archived.watermark()) && !archived.accountsFor(event.ordinal()));
         decide(archived.openAfter());
         newest.removeIf(event -> !event.id().isAfter(archived.watermark()));
     }
 
-    /** @param after position below the events that follow {@link #floorOrdinal} */
+    /**
+     * Determines the finish, the losses, and where new ids begin.
+     *
+     * @param after position below the events that follow {@link #floorOrdinal}
+     */
     private void decide(Position after) {
         finish = finish == null ? Finish.of(last) : finish;
         sequence = WriterOrder.higher(sequence, last == null ? null : last.sequence());

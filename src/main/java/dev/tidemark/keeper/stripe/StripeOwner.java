@@ -14,14 +14,14 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The single owner of a stripe, and of the stripe's events in memory. There are two kinds: a {@link StripeKeeper} numbers events and appends
- * them to the live log, and an {@link AdoptedStripe} takes in what other programs have written. Everything behind them is the same. On the
- * keeper's event loop.
+ * The single owner of a stripe, and of the stripe's events in memory. There are two kinds: a {@link StripeKeeper}
+ * numbers events and appends them to the live log, and an {@link AdoptedStripe} receives what other programs have
+ * written. Memory, fold and reads treat both alike. On the keeper's event loop.
  */
 public abstract class StripeOwner {
     public final StripeContext context;
     public final StripeMemory memory;
-    /** Of the keeper: the monotonic time at which {@link #sleepMs} ends; 0 if the stripe gets each tick. */
+    /** The monotonic time at which {@link #sleepMs} ends; 0 if the stripe gets each tick. The keeper writes it. */
     public long sleepsUntilNs;
 
     final KeeperStream stream;
@@ -43,16 +43,16 @@ public abstract class StripeOwner {
 
     public abstract void append(PendingAppend append);
 
-    /** Notes that the connection to the live log is gone. */
+    /** Reports that the connection to the live log is lost. */
     public void disconnected() {}
 
-    /** Goes on after a lost connection, if that is possible now. */
+    /** Resumes after a lost connection, if that is possible now. */
     public void tryResume() {}
 
-    /** Checks whether others have added entries to the live log or removed some. */
+    /** Checks whether other programs have added entries to the live log or removed some. */
     public void checkForeignEntries() {}
 
-    /** Opens the acceptance window that the stream got. */
+    /** Applies the stream's new acceptance window. */
     public void openWindow() {}
 
     /** Moves the frontier of a member towards the position that it was asked to reach. */
@@ -61,7 +61,7 @@ public abstract class StripeOwner {
     /** Called several times a second, for sealing, deadlines and retries. */
     public abstract void tick();
 
-    /** Longest pause until the next tick; {@link Keeper#TICK_MS_MAX} if nothing here waits for time to pass. */
+    /** Longest pause until the next tick; {@link Keeper#TICK_MS_MAX} if the stripe has no deadline. */
     public abstract long tickMs();
 
     /** Time from now in which no tick is needed, unless the stripe then asks for ticks at a shorter pause. */
@@ -69,7 +69,7 @@ public abstract class StripeOwner {
         return 0;
     }
 
-    /** True if no append waits for an answer. */
+    /** True if no append waits for its response. */
     public boolean isQuiet() {
         return queue.isQuiet();
     }
@@ -92,9 +92,13 @@ public abstract class StripeOwner {
      */
     public abstract Position seal();
 
-    /** @param archivedOrdinal the archive accounts for all ordinals up to this one */
+    /**
+     * Reports a completed fold.
+     *
+     * @param archivedOrdinal the archive accounts for all ordinals up to this one
+     */
     public abstract void folded(Position watermark, long archivedOrdinal);
 
-    /** Closes the stripe for good. Completes when no earlier step can create the key again. */
+    /** Closes the stripe permanently. Completes when no earlier step can create the key again. */
     public abstract Future<Void> close();
 }

@@ -18,7 +18,7 @@ final class TailDepth {
 
     private final StripeContext context;
 
-    /** The deepest read of the period before. */
+    /** The most events that a read asked for in the previous period. */
     private int earlier;
 
     private long sinceNs;
@@ -28,7 +28,10 @@ final class TailDepth {
         sinceNs = context.clock.monotonicNs();
     }
 
-    /** False if the user has chosen a {@code tail_capacity}, or if a reader couldn't bring events back to memory. */
+    /**
+     * True if the number of kept events adapts to the reads. False if the user has set a {@code tail_capacity}, or if a
+     * read couldn't bring events back to memory.
+     */
     static boolean followsReaders(StripeContext context) {
         KeeperStream stream = context.stream;
         return context.loop.limits.followsReaders()
@@ -44,12 +47,18 @@ final class TailDepth {
         return followsReaders(context) ? Math.min(capacity, Math.max(least, read())) : capacity;
     }
 
-    /** True if a folded chunk may leave although it is among the newest {@link #events}. A slow stream without readers keeps only its last. */
+    /**
+     * True if a folded chunk may be released although it is among the newest {@link #events}. So a slow stream without
+     * readers keeps only its last chunk.
+     */
     boolean spares(Chunk chunk) {
         return chunk.count() < CHUNK_EVENTS_MIN && isUnread() && forTrims() == 0;
     }
 
-    /** A short live log is trimmed to the event, and the ids in memory spare each trim a read. */
+    /**
+     * The events to keep for trims. A short live log is trimmed to an exact count, and having its ids in memory saves
+     * each trim a read.
+     */
     private int forTrims() {
         long kept = context.stream.settings().liveMaxEvents();
         return kept <= context.stream.settings().tailCapacity() ? (int) kept : 0;

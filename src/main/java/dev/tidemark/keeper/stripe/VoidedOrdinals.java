@@ -7,8 +7,9 @@ import java.util.List;
 import java.util.stream.Stream;
 
 /**
- * Remembers the ordinals of refused appends, so that nobody takes them for a loss. Ordinals at the end are simply given again. Others are
- * written with the next append. Owned by the stripe's keeper.
+ * Remembers the ordinals of refused appends, so that they aren't mistaken for a loss. Ordinals at the end are simply
+ * assigned again. Others are marked as void in the next append, because a separate write could disagree with the
+ * appends. Owned by the stripe's keeper.
  */
 public final class VoidedOrdinals {
     private final List<OrdinalRange> unwritten = new ArrayList<>();
@@ -19,7 +20,10 @@ public final class VoidedOrdinals {
         unwritten.add(range);
     }
 
-    /** Takes back the ranges that end right below {@code next}; returns the ordinal to give next. Only while nothing is in flight. */
+    /**
+     * Takes back the ranges that end right below {@code next}, and returns the ordinal to assign next. Call it only
+     * while nothing is in flight.
+     */
     public long takeBack(long next) {
         unwritten.sort(Comparator.comparingLong(OrdinalRange::first));
         long first = next;
@@ -52,7 +56,7 @@ public final class VoidedOrdinals {
         }
     }
 
-    /** Forgets the ranges from {@code next} on, because these ordinals will be given again. */
+    /** Forgets the ranges from {@code next} on, because these ordinals will be assigned again. */
     public void givenFrom(long next) {
         unwritten.removeIf(range -> range.first() >= next);
     }
