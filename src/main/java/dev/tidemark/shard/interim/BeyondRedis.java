@@ -5,11 +5,11 @@ import dev.tidemark.event.id.OrdinalSet;
 import dev.tidemark.event.id.Problem;
 import dev.tidemark.event.id.StreamName;
 
-/** The limit of an interim owner: it refuses all that may need an event which only the tier has. */
+/** The limit of an interim owner: it refuses each request that may need an event which only the tier has. */
 public final class BeyondRedis {
     private BeyondRedis() {}
 
-    /** The answer to a request that needs the archive. */
+    /** The response to a request that needs the archive. */
     public static Problem needsTier(StreamName stream) {
         return new Problem(
                 Problem.Kind.UNAVAILABLE,

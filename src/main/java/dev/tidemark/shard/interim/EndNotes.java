@@ -30,20 +30,21 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Keeps the ends of a shard's streams in Redis. An end is written after each upload, and S counts for trims only from then on. So Redis has all
- * events above each end, and a stream without an end has all its events there. Any thread.
+ * Writes the ends of a shard's streams to Redis. An end is written after each upload, and only then may the uploaded
+ * events be trimmed. So Redis has all events above each end, and a stream without an end has all its events there. Any
+ * thread.
  */
 public final class EndNotes {
 
     private static final Logger LOG = LoggerFactory.getLogger(EndNotes.class);
 
-    /** Ends that are written at a time, apart from those that somebody waits for. */
+    /** Most ends that are written concurrently, apart from those that a caller waits for. */
     private static final int AT_ONCE = 16;
 
-    /** Time in which a creation or a deletion under way has ended. */
+    /** Time after which a creation or a deletion in progress is assumed to have ended. */
     private static final long SETTLED_MS = 1_000;
 
-    /** The shard around the notes. */
+    /** The operations of the shard that this class needs. */
     public interface Ports {
 
         @Nullable
@@ -56,10 +57,10 @@ public final class EndNotes {
 
         Future<StreamEnd> endOf(KeeperStream stream);
 
-        /** S as the tier has it. */
+        /** The position up to which the tier has the stream. */
         Position copied(StreamId stream);
 
-        /** Says that more of a stream may be trimmed. */
+        /** Reports that more of a stream may be trimmed. */
         void noted(KeeperStream stream);
 
         /** Writes the creations, changes and deletions again that Redis has lost. */
@@ -69,8 +70,10 @@ public final class EndNotes {
     }
 
     /**
-     * @param written S in the newest end that Redis has confirmed
-     * @param tried the same if writes that have failed count too
+     * The uploaded positions in a stream's ends.
+     *
+     * @param written the position in the newest end that Redis has confirmed
+     * @param tried the position in the newest end that was sent, even if that write failed
      */
     private record Marks(Position written, Position tried) {
 
@@ -88,7 +91,7 @@ public final class EndNotes {
     private final Voucher voucher;
     private final AtomicLong numbers = new AtomicLong();
 
-    /** Only of streams that are awake. */
+    /** Has only the streams that are awake. */
     private final Map<StreamId, Marks> marks = new ConcurrentHashMap<>();
 
     // Guarded by this.
@@ -105,18 +108,18 @@ public final class EndNotes {
         voucher = new Voucher(table, epoch);
     }
 
-    /** The mark above which nothing is trimmed. */
+    /** The position above which nothing is trimmed. */
     public Position trimmable(StreamId stream) {
         Marks known = marks.get(stream);
         return known == null ? Position.ZERO : Position.min(known.written, shard.copied(stream));
     }
 
-    /** The highest watermark for clients: the one that an interim owner would show, unless Redis is away. */
+    /** The highest watermark for clients: the one that an interim owner would show, unless Redis is unreachable. */
     public Position shown(StreamId stream) {
         Position copied = shard.copied(stream);
         Marks known = marks.get(stream);
         if (known == null) {
-            // A first write may have taken an older S, and be about to note it.
+            // A first write may have read an older uploaded position, and be about to add it to the map.
             synchronized (this) {
                 known = marks.get(stream);
             }
@@ -126,7 +129,7 @@ public final class EndNotes {
 
     // ---- one stream
 
-    /** Has the end written soon, if the tier has more of the stream than that tells. */
+    /** Schedules a write of the end, if the tier has more of the stream than the end in Redis shows. */
     public void copied(KeeperStream stream) {
         if (isBehind(stream)) {
             synchronized (this) {
@@ -175,9 +178,9 @@ public final class EndNotes {
         return next;
     }
 
-    /** Writes the end now, if the tier has more of the stream than that tells. */
+    /** Writes the end now, if the tier has more of the stream than the end in Redis shows. */
     public Future<Void> catchUp(KeeperStream stream) {
-        // The pause keeps a long line of such calls off the stack.
+        // The pause keeps a long queue of such calls from overflowing the stack.
         return turns.run(
                 stream.id(),
                 () -> isBehind(stream) ? write(stream, false) : shard.pause(0).mapEmpty());
@@ -188,7 +191,10 @@ public final class EndNotes {
         return turns.run(stream.id(), () -> write(stream, true));
     }
 
-    /** S for the next end. Clients see no more until a later end is written, or this one would take their watermark back. */
+    /**
+     * The uploaded position for the next end. Clients see no higher watermark until a later end is written, or an
+     * interim owner would show a lower one.
+     */
     private synchronized Position beginWrite(StreamId stream) {
         Position copied = shard.copied(stream);
         marks.putIfAbsent(stream, new Marks(Position.ZERO, copied));
@@ -211,7 +217,7 @@ public final class EndNotes {
                         marks.remove(id);
                     }
                     if (stream.isDeleted()) {
-                        // The deletion may have come first.
+                        // The deletion may have removed the end before this write arrived.
                         return table.drop(id);
                     }
                     shard.noted(stream);
@@ -219,7 +225,7 @@ public final class EndNotes {
                 });
     }
 
-    /** Tells of a stream that may be deleted. */
+    /** Forgets a stream if it is deleted. */
     public void changed(KeeperStream stream) {
         if (stream.isDeleted()) {
             marks.remove(stream.id());
@@ -228,10 +234,10 @@ public final class EndNotes {
 
     // ---- all streams
 
-    /** Writes all ends anew, if the next owner couldn't trust them. One call at a time. */
+    /** Renews the voucher. Rewrites all ends first if the next owner couldn't trust them. One call at a time. */
     public Future<Void> vouch() {
-        // A stream is awake before it leaves the young ones, so those come first. One that rests meanwhile writes its
-        // own end.
+        // Young streams first: one that becomes direct is awake before it stops being young. One that becomes idle
+        // meanwhile writes its own end.
         return voucher.renew(note, () -> shard.retell().compose(told -> checkRegistry()), () -> {
             Set<KeeperStream> written = ConcurrentHashMap.newKeySet();
             return writeAll(shard.youngNames(), stream -> stream.isIdle() || written.add(stream))
@@ -248,7 +254,10 @@ public final class EndNotes {
         return voucher.withdraw();
     }
 
-    /** A Redis that came back older names deleted streams again. Only the tier could tell the next owner. */
+    /**
+     * Fails if the registry lists deleted streams, as it does in a Redis that has gone back. Only the tier could show
+     * their deletion to the next owner.
+     */
     private Future<Void> checkRegistry() {
         return strangers()
                 .compose(first -> first.isEmpty()

@@ -19,12 +19,15 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentSkipListMap;
 import org.jspecify.annotations.Nullable;
 
-/** The streams of a shard as Redis had them at a take-over. An idle stream stays a text until somebody asks for it. Any thread. */
+/**
+ * The streams of a shard as Redis had them at a take-over. The end of an idle stream is parsed only when it is needed.
+ * Any thread.
+ */
 public final class EndTable implements YoungStreams {
 
     private final NavigableMap<String, String> idle = new ConcurrentSkipListMap<>();
 
-    /** The ends of all other streams that have one. */
+    /** The ends of the streams that aren't idle, as far as they have one. */
     private final Map<StreamId, EndText> ends = new ConcurrentHashMap<>();
 
     private final List<StreamRecord> awake = new ArrayList<>();
@@ -77,13 +80,13 @@ public final class EndTable implements YoungStreams {
         return Collections.unmodifiableList(awake);
     }
 
-    /** The newest format that these streams prove to have begun. Only young streams can be idle. */
+    /** The newest format that must have begun, judging by these streams. Only young streams can be idle. */
     int storedFormat() {
         int ofAwake = awake.stream().mapToInt(StreamRecord::storedFormat).max().orElse(1);
         return idle.isEmpty() ? ofAwake : Math.max(ofAwake, StoredFormat.SHARED_QUEUE);
     }
 
-    /** Null if a stream has none. */
+    /** A stream's end; null if it has none. */
     @Nullable
     EndText of(StreamId stream) {
         EndText known = ends.get(stream);
@@ -100,7 +103,7 @@ public final class EndTable implements YoungStreams {
         }
     }
 
-    /** Saves later look-ups the parsing. */
+    /** Caches the end of a stream that has woken, so that later look-ups needn't parse it. */
     void woke(EndText end) {
         ends.putIfAbsent(end.record().id(), end);
     }
@@ -148,7 +151,7 @@ public final class EndTable implements YoungStreams {
         return idle.tailMap(first).keySet().iterator();
     }
 
-    /** The next owner wakes the streams whose time has come. */
+    /** Does nothing: the next owner wakes the streams that are due. */
     @Override
     public void dueAt(StreamName name, long atMs) {}
 

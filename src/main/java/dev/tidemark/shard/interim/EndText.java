@@ -31,18 +31,18 @@ import org.jspecify.annotations.Nullable;
  *
  * <pre>
  *   text:     epoch  number  i (idle) or a (awake)  Base64 of the bytes  description of the record      (with blanks between)
- *   bytes:    S | W | missing | finish? | earliest | events | bytes | removed gaps | stripes | [sequence]   (as {@link Fields})
+ *   bytes:    copied | watermark | missing | finish? | earliest | events | bytes | removed gaps | stripes | [sequence]   (as {@link Fields})
  *   stripe:   its count | last ordinal | end ordinal | open ranges | open after | untold gap? | once | requests?
  * </pre>
  *
  * A list has its length in front, and a part that may be missing counts as a list.
  *
  * @param isIdle true if the stream has no keys in Redis, unless the registry names it
- * @param copied S
+ * @param copied the position up to which the tier has the stream
  */
 public record EndText(StreamRecord record, boolean isIdle, Position copied, StreamEnd end) {
 
-    /** Most bytes of all requests of producers. More would make each upload dear. */
+    /** Most bytes of all requests of producers. More would make each upload expensive. */
     static final int REQUESTS_BYTES_MAX = 256 << 10;
 
     /** @param number rises with each text of an owner */
@@ -103,7 +103,7 @@ public record EndText(StreamRecord record, boolean isIdle, Position copied, Stre
         each(to, one == null ? List.of() : List.of(one), write);
     }
 
-    /** Tells {@link #isIdle} without reading the rest. */
+    /** Reads {@link #isIdle} without parsing the rest. */
     static boolean isIdle(String text) {
         return text.startsWith(" i ", text.indexOf(' ', text.indexOf(' ') + 1));
     }

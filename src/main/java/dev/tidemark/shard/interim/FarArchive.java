@@ -14,10 +14,11 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * An archive of which only the end is here. A read that may need any of its events fails, because an error is not data.
+ * An archive of which this owner has only the end. A read that may need any of its events fails, because an empty page
+ * would hide them.
  *
- * @param copied S
- * @param held answers the falling reads of a journal; null for other streams
+ * @param copied the position up to which the tier has the stream
+ * @param held serves the descending reads of a journal; null for other streams
  */
 record FarArchive(
         StreamId stream,

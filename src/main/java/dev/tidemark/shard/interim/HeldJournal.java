@@ -15,13 +15,13 @@ import java.util.List;
 import java.util.concurrent.CompletionException;
 
 /**
- * The archived records of a journal that are still in Redis; see {@link JournalHolds}. They stand in for the archive only as far down from W
- * as no record is missing, because the tier may have a missing one.
+ * The archived records of a journal that are still in Redis; see {@link JournalHolds}. They replace the archive from
+ * the watermark downwards, but only until a record is missing, because the tier may have that one.
  */
 record HeldJournal(LiveLogReader liveLog, StripeId journal, Position watermark) {
     private static final int PAGE_RECORDS = 64;
 
-    /** The newest records with {@code from <= id < before}. Fails if only the tier can give the first of them. Blocks. */
+    /** The newest records with {@code from <= id < before}. Fails if only the tier has the first of them. Blocks. */
     ArchivePage readReverse(Position before, Position from, int eventsMax, int bytesMax) {
         List<Event> above =
                 before.isAfter(watermark) ? List.of() : await(liveLog.range(journal, before.previous(), watermark, 1));

@@ -31,8 +31,9 @@ import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Stands for the disk of an owner that serves from Redis alone. Such an owner folds, uploads and trims nothing, and stores records only in
- * Redis. So the next owner finds the tier as the one before has left it, and learns the rest as after any kill. Any thread.
+ * Replaces the disk for an owner that serves from Redis alone. Such an owner folds, uploads and trims nothing, and
+ * stores records only in Redis. So the next owner finds the tier as the previous one has left it, and recovers the rest
+ * as after any kill. Any thread.
  */
 public final class Interim implements ArchivedState, RecordStore {
 
@@ -68,23 +69,23 @@ public final class Interim implements ArchivedState, RecordStore {
 
     // ---- for keepers
 
-    /** Refuses a stream that may lack events, because the tier may have those. */
     @Override
     public boolean isHere() {
         return false;
     }
 
+    /** Refuses a stream that may lack events, because the tier may have those. */
     @Override
     public Future<Archived> recover(LiveStream stream, int stripe) {
         EndText found = table.of(stream.id());
         Optional.ofNullable(found).ifPresent(table::woke);
         Archived archived = end(stream, found).stripes().get(stripe).archived();
 
-        // The owner that has stored a loss had the tier, or knew the loss from one that had.
+        // A recorded loss can be trusted: the owner that stored it had the tier, or knew the loss from one that had.
         boolean isCopied = found == null || !found.copied().isBefore(archived.watermark());
         StoredLoss known =
                 isCopied && stream instanceof KeeperStream kept ? kept.record().loss(stripe) : null;
-        // Without the key, nothing tells which ordinals the tier has above the end. Only idle streams have no key.
+        // Without the key, nothing shows which ordinals the tier has above the end. Only idle streams have no key.
         boolean needsKey = !table.has(stream.id());
         Future<Boolean> hidesLoss = reader.state(stream.stripe(stripe))
                 .map(key -> (needsKey && !key.exists())
@@ -104,8 +105,9 @@ public final class Interim implements ArchivedState, RecordStore {
     }
 
     /**
-     * True if Redis has lost events of which only the tier can tell. If the end counts them, an opening would take them for archived, and its
-     * fence would remove the mark of the loss. Otherwise it would give their ordinals again, while a segment with them may still arrive.
+     * True if Redis has lost events that only the tier can account for. If the end counts them, an opening would treat
+     * them as archived, and its fence would remove the marker of the loss. Otherwise it would assign their ordinals
+     * again, while a segment with them may still arrive.
      */
     static boolean hidesLoss(@Nullable EndText end, LiveLogState key) {
         Finish finish = end == null ? null : end.end().finish();
@@ -129,7 +131,9 @@ public final class Interim implements ArchivedState, RecordStore {
         return new Event(id, id, 0, Event.NO_TIME, false, ContentType.OCTET_STREAM, extras, new byte[0]);
     }
 
-    /** Only a finish or a sequence is known, and keepers look for nothing else. */
+    /**
+     * Builds a substitute for the newest event. Only its finish or sequence is known, and keepers need nothing else.
+     */
     @Override
     public Future<@Nullable Event> newest(LiveStream stream) {
         StreamEnd end = end(stream, table.of(stream.id()));
@@ -164,7 +168,10 @@ public final class Interim implements ArchivedState, RecordStore {
                         undo(record).compose(undone -> Future.failedFuture(ArchiveStreamStore.asProblem(failure))));
     }
 
-    /** A deletion could arrive late, and the next attempt of a member has the same keys. */
+    /**
+     * Undoes a failed creation, except that of a member: the deletion could arrive late, and the member's next attempt
+     * has the same keys.
+     */
     private Future<Void> undo(StreamRecord record) {
         return record.followsAHead() ? Future.succeededFuture() : remove(record);
     }
@@ -185,7 +192,7 @@ public final class Interim implements ArchivedState, RecordStore {
         return Future.succeededFuture();
     }
 
-    /** After a failure, the next owner removes the rest. */
+    /** Deletes the stream's keys. After a failure, the next owner removes the rest. */
     @Override
     public Future<Void> remove(StreamRecord record) {
         return admin.delete(record.id(), record.stripes()).otherwiseEmpty();

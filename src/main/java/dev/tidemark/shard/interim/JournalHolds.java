@@ -19,7 +19,10 @@ public final class JournalHolds {
         this.liveLog = liveLog;
     }
 
-    /** Lowers the marks of journals. A journal that this owner hasn't loaded doesn't grow, and isn't trimmed at all. */
+    /**
+     * Lowers the trim limits of journals. A journal that this owner hasn't loaded doesn't grow, and isn't trimmed at
+     * all.
+     */
     public SafeMark limit(SafeMark trimmable) {
         return stream -> stream.name().isOfGroups()
                 ? Position.min(trimmable.of(stream), trimmableThrough.getOrDefault(stream, Position.ZERO))

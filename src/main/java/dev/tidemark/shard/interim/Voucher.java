@@ -7,11 +7,13 @@ import java.util.Optional;
 import java.util.function.Supplier;
 
 /**
- * An owner's word that Redis has the end of each stream whose events it may lack. The word counts only for the next owner, and only as long as
- * Redis is the same: a Redis that restarts or fails over may have lost writes. A server that keeps no ends leaves no voucher of its epoch.
+ * A marker in Redis by which an owner guarantees that Redis has the end of each stream whose events it may lack.
+ * Without a valid voucher there is no interim owner. A voucher is valid only for the next owner, and only in the same
+ * run of Redis, because a Redis that restarts or fails over may have lost writes. A server that keeps no ends leaves no
+ * voucher of its epoch.
  *
- * <p>Only an owner that may serve has the voucher, so its end carries that owner's <em>note</em> for the next one. Older versions compare only
- * the beginning, and write no note. One context.
+ * <p>Only an owner that may serve has the voucher, so its text ends with that owner's <em>note</em> for the next one.
+ * Older versions compare only the beginning, and write no note. One context.
  */
 public final class Voucher {
 
@@ -34,22 +36,22 @@ public final class Voucher {
     }
 
     /**
-     * The beginning of a voucher. The number of renewals and the note follow. It is good only for a build that knows the same formats, because an interim
-     * owner doesn't see the tier's mark of a newer one.
+     * The beginning of a voucher. The number of renewals and the note follow. It is valid only for a build that knows
+     * the same formats, because an interim owner doesn't see the tier's marker of a newer one.
      */
     private static String head(long epoch, String history) {
         return LAYOUT + "." + StoredFormat.newest() + " " + epoch + " " + history + " ";
     }
 
     /**
-     * A good voucher of the previous owner.
+     * A valid voucher of the previous owner.
      *
      * @param note empty if that owner has left none
      */
     public record Left(String text, String history, String note) {}
 
     /**
-     * Reads the voucher. Comes after the claim.
+     * Reads the previous owner's voucher. Call it after the claim in Redis.
      *
      * @param predecessor epoch of the last owner that may have served
      * @return empty unless the ends can be trusted
@@ -67,15 +69,15 @@ public final class Voucher {
                 }));
     }
 
-    /** Makes the previous owner's voucher ours. Only for an owner that may serve. */
+    /** Replaces the previous owner's voucher with this owner's. Only for an owner that may serve. */
     public Future<Void> inherit(Left left, String note) {
         return table.replaceVoucher(left.text, head(epoch, left.history) + 0 + " " + note);
     }
 
     /**
-     * Renews our voucher. If that isn't good any more, all ends are written first. One call at a time.
+     * Renews this owner's voucher. If that isn't valid any more, all ends are written first. One call at a time.
      *
-     * @param check fails if Redis can't be vouched for
+     * @param check fails if the data in Redis can't be guaranteed
      * @param writeAll stores the ends of all streams
      */
     Future<Void> renew(String note, Supplier<Future<Void>> check, Supplier<Future<Void>> writeAll) {
@@ -84,10 +86,11 @@ public final class Voucher {
                         ? Future.succeededFuture()
                         : table.voucher().compose(found -> {
                             String head = head(epoch, history);
-                            // The last renewal may have had no answer.
+                            // The last renewal may have been stored without a response.
                             boolean isGood = found.startsWith(head + renewals + " ")
                                     || found.startsWith(head + (renewals + 1) + " ");
-                            // If Redis loses the table while it is written, it loses this too.
+                            // A placeholder for the voucher: if Redis loses the table while it is written, it loses
+                            // this too.
                             String begun = "unfinished " + epoch;
                             Future<String> present = isGood
                                     ? Future.succeededFuture(found)
@@ -101,7 +104,10 @@ public final class Voucher {
                         }));
     }
 
-    /** Ends our voucher for good, so that the next owner is no interim one. Looks again, because a renewal may come in between. */
+    /**
+     * Withdraws this owner's voucher permanently, so that the next owner can't be an interim one. Checks again
+     * afterwards, because a renewal may come in between.
+     */
     public Future<Void> withdraw() {
         withdrawn = true;
         return table.voucher()

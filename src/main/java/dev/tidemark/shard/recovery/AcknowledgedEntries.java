@@ -8,9 +8,9 @@ import io.vertx.core.Future;
 import java.util.function.Supplier;
 
 /**
- * The keepers' last acknowledgements, kept in the data directory.
+ * The last acknowledged entry of each stripe, stored in the data directory.
  *
- * @param isExact true if all acknowledgements of the predecessor are in the file
+ * @param isExact true if all acknowledgements of the previous owner are in the file
  * @param askRedis see {@link #isRedisOlder}
  */
 public record AcknowledgedEntries(AcknowledgedFile file, boolean isExact, Supplier<Future<Boolean>> askRedis)

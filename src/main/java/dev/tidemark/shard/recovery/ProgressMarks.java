@@ -9,22 +9,27 @@ import java.util.Map;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Lets a single server's reservation file and its external Redis each expose an older copy of the other. Each side gets a number only after
- * the other has it, so neither a kill nor a restart of Redis with its files makes one look older. Redis has two marks:
+ * Detects that a single server's reservation file or its external Redis was replaced by an older copy. Each stores the
+ * other's progress. A side gets a number only after the other has it, so neither a kill nor a restart of Redis with its
+ * files makes one look older. Redis has two markers:
  *
  * <pre>
  *   start   &lt;id of the data directory&gt; &lt;number of the start&gt;
- *   beat    &lt;id of the data directory&gt; &lt;number of the beat&gt; &lt;writes of the file&gt; &lt;H&gt;
+ *   beat    &lt;id of the data directory&gt; &lt;number of the beat&gt; &lt;writes of the file&gt; &lt;limit of the reservation&gt;
  * </pre>
  *
- * Beats go on in any Redis. The start's mark is written only once, so it still shows later that Redis has gone back to before that start.
+ * The heartbeat is rewritten in any Redis. The start's marker is written only once, so it still shows later that Redis
+ * has gone back to before that start.
  * No append waits for any of this. Any thread.
  */
 public final class ProgressMarks {
-    /** Pause between two beats. */
+    /** Interval of the heartbeats. */
     public static final long BEAT_MS = 2_000;
 
-    /** Longer than the pause between two reservations of a busy server, which so writes its file no more often. */
+    /**
+     * Least time between two rewrites of the reservation file. A busy server reserves ids more often, and so needs no
+     * extra writes.
+     */
     private static final long REWRITE_MS = 4_000;
 
     private static final String START = "start";
@@ -35,12 +40,15 @@ public final class ProgressMarks {
     private final ReservationFile file;
     private final Clock clock;
 
-    /** The marks that the start has found in Redis. */
+    /** The markers that the start has found in Redis. */
     private final Progress found;
 
     private final Evidence.Copies copies;
 
-    /** 0 if Redis was older already at the start, which then accounts for all losses before it. */
+    /**
+     * The number of this start. 0 if Redis was older already at the start, which then accounts for all losses before
+     * it.
+     */
     private final long start;
 
     // Guarded by this object.
@@ -50,7 +58,10 @@ public final class ProgressMarks {
     private long writtenNs;
     private Future<Void> beating = Future.succeededFuture();
 
-    /** Compares Redis with a file that was read, and leaves the mark of this start. That hides nothing from the next start. */
+    /**
+     * Compares Redis with a file that was read, and writes this start's marker. That marker hides no loss from the next
+     * start.
+     */
     public static Future<ProgressMarks> open(LiveLog redis, String directory, ReservationFile file, Clock clock) {
         return redis.progress().compose(texts -> {
             ProgressMarks marks = new ProgressMarks(redis, directory, file, clock, texts);
@@ -76,7 +87,7 @@ public final class ProgressMarks {
         sentBeat = Math.max(found.beat(), onDisk.beat());
     }
 
-    /** A number of a mark; 0 if the mark is missing, or is that of another data directory. */
+    /** A field of a marker; 0 if the marker is missing, or belongs to another data directory. */
     private long number(Map<String, String> texts, String mark, int index) {
         String[] parts = texts.getOrDefault(mark, "").split(" ", -1);
         return index < parts.length && parts[0].equals(directory) && parts[index].matches("\\d{1,18}")
@@ -84,7 +95,10 @@ public final class ProgressMarks {
                 : 0;
     }
 
-    /** Numbers follow the clock, so that they also pass those that only a backup of Redis still has. */
+    /**
+     * The number after {@code number}. Numbers follow the clock, so that they also exceed those that only a backup of
+     * Redis still has.
+     */
     private long above(long number) {
         return Math.max(number + 1, clock.wallMs());
     }
@@ -94,7 +108,7 @@ public final class ProgressMarks {
         return copies;
     }
 
-    /** True if Redis has gone back to before this start by now. */
+    /** True if Redis has gone back to a state from before this start. */
     public Future<Boolean> lacksStart() {
         return start == 0
                 ? Future.succeededFuture(false)
@@ -112,13 +126,16 @@ public final class ProgressMarks {
         return clock.monotonicNs() - writtenNs >= TimeUnit.MILLISECONDS.toNanos(REWRITE_MS);
     }
 
-    /** Follows each reservation. Beats begin with the first one, which passes the result of the comparison on. */
+    /**
+     * Called after each reservation. Heartbeats overwrite the evidence in Redis, so they begin only after the first
+     * reservation has stored the comparison's result.
+     */
     public synchronized void reserved(long newHighMs) {
         highMs = newHighMs;
         beat();
     }
 
-    /** Sends a beat, unless one is under way. A failure is left to the next beat. */
+    /** Sends a heartbeat, unless one is in progress. A failed one isn't retried. */
     public synchronized void beat() {
         if (highMs > 0 && beating.isComplete()) {
             sentBeat = above(sentBeat);

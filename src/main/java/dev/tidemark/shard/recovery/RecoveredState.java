@@ -9,15 +9,16 @@ import java.util.Map;
 import java.util.Optional;
 
 /**
- * The state that the previous owner left, as far as it can be believed. A pure function of the {@link Evidence}.
+ * The state that the previous owner left, as far as it can be trusted. A pure function of the {@link Evidence}.
  *
- * @param startMs time at which ids go on, Unix milliseconds
- * @param clean true if the previous owner stopped in order
- * @param stop positions of the streams when that owner stopped
- * @param lostBelowMs events that were acknowledged before this time may be lost behind the last one found, Unix milliseconds; 0 if none may
- *     be lost
- * @param lossMark tells the newest of these suspicions from all others, also from one with the same time; 0 if there is none
- * @param lastIsKnown true if all of its acknowledgements are written down; then each stripe sees at its opening exactly what Redis lacks
+ * @param startMs time at which ids continue, Unix milliseconds
+ * @param clean true if the previous owner stopped cleanly
+ * @param stop frontiers of the streams when that owner stopped
+ * @param lostBelowMs events that were acknowledged before this time may be lost after the last one found, Unix
+ *     milliseconds; 0 if none may be lost
+ * @param lossMark identifies the newest suspected loss, even among those with the same time; 0 if there is none
+ * @param lastIsKnown true if all of that owner's acknowledgements are stored; then each stripe sees at its opening
+ *     exactly what Redis lacks
  * @param doubt the reason why this start suspects a new loss, for the log; empty if it suspects none
  */
 public record RecoveredState(
@@ -39,7 +40,8 @@ public record RecoveredState(
         Reservation left = last == null ? Reservation.running(0, null) : last;
         boolean restored = evidence.reserved().isRestored();
 
-        // A Redis that has been running since then has lost nothing, unless the old reservation came from there.
+        // A Redis that has run since the last reservation has lost nothing, unless an outdated reservation came from
+        // that Redis.
         boolean redisMayHaveLost = left.doubts(evidence.redis().runId())
                 || (outdated && restored)
                 || evidence.redis().forgotYoung();
@@ -67,8 +69,8 @@ public record RecoveredState(
     }
 
     /**
-     * The state of a restored directory whose operator has accepted the loss since the backup. As after a kill, ids and frontiers begin above
-     * all that the old server may have given, so none of its cursors lies after a new event.
+     * The state of a restored directory whose operator has accepted the loss since the backup. As after a kill, ids and
+     * frontiers begin above all that the old server may have assigned, so none of its cursors lies after a new event.
      */
     public static RecoveredState withAcceptedLoss(Evidence evidence) {
         long startMs = Math.max(
@@ -95,7 +97,7 @@ public record RecoveredState(
         return !claims.tierIsWhole() && (claims.doubted() || claims.epochInTier() > claims.epochInRedis());
     }
 
-    /** True if the archive has events that the rest of the data directory can't know. */
+    /** True if the archive has events that are newer than the reservation or the acknowledgements. */
     private static boolean archiveIsNewer(Evidence evidence) {
         Position archived = evidence.archived();
         Reservation last = evidence.reserved().last();
@@ -112,7 +114,7 @@ public record RecoveredState(
      */
     private static String doubt(Reservation left, Evidence evidence) {
         boolean ownDirectory = !evidence.reserved().isRestored();
-        // After the next stop of the machine, a stream that Redis has forgotten would pass for an idle one.
+        // After the next restart of the machine, a stream that Redis has lost would look like an idle one.
         boolean doubtsWouldEnd =
                 evidence.redis().forgotYoung() && evidence.acknowledged().hasDoubts();
         if ((left.clean() && ownDirectory) || (evidence.acknowledged().isExact() && !doubtsWouldEnd)) {
@@ -143,15 +145,18 @@ public record RecoveredState(
                 : Optional.empty();
     }
 
-    // ---- going on from here
+    // ---- the new owner's state
 
-    /** True if acknowledgements may be missing in their file. That stays so for each stripe until it is opened, also after a kill. */
+    /**
+     * True if acknowledgements may be missing from their file. Each stripe stays uncertain until it is opened, even
+     * across a kill.
+     */
     public boolean doubtsAcknowledgements() {
         return !lastIsKnown && !clean;
     }
 
     /**
-     * The ids of the new owner.
+     * Creates the new owner's id reservation.
      *
      * @param alone true if no connection of the previous owner is left
      */
@@ -160,15 +165,16 @@ public record RecoveredState(
     }
 
     /**
-     * The evidence that the new owner leaves while it runs. A suspected loss is passed on, for streams that aren't opened meanwhile.
+     * The reservation that the new owner stores while it runs. It repeats a suspected loss, for streams that aren't
+     * opened meanwhile.
      *
-     * @param redis run id of the Redis whose loss would take acknowledged events
+     * @param redis run id of the Redis whose loss would lose acknowledged events
      */
     public Reservation running(long highMs, long fromMs, String redis) {
         return new Reservation(highMs, false, redis, fromMs, lostBelowMs, lossMark, Map.of());
     }
 
-    /** The evidence that the new owner leaves when it stops in order. */
+    /** The reservation that the new owner stores at a clean stop. */
     public Reservation stopped(IdReservation ids, IdReservation.Stop at, String redis) {
         long highMs = Math.max(ids.startMs(), ids.usedMs() + 1);
         return new Reservation(highMs, true, redis, at.ms(), lostBelowMs, lossMark, at.frontiers());

@@ -10,7 +10,10 @@ import java.util.concurrent.TimeUnit;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** A start's wait for its claim in the tier. Written on the start's context; any thread reads. */
+/**
+ * Paces a take-over's attempts to store its claim in the tier, and reports the wait. Written on the start's context;
+ * any thread reads.
+ */
 final class ClaimWait {
     private static final Logger LOG = LoggerFactory.getLogger(ClaimWait.class);
 
@@ -33,20 +36,20 @@ final class ClaimWait {
         this.clock = clock;
     }
 
-    /** True if the start waits for the tier, or has failed for want of it. */
+    /** True if the start waits for the tier, or has failed because the tier was unreachable. */
     boolean waits() {
         return waits && !isOver;
     }
 
-    /** Notes that the owner may serve. */
+    /** Ends the wait, because the owner may serve now. */
     void end() {
         isOver = true;
     }
 
     /**
-     * Completes when the next attempt is due. Fails with the claim if the start should give up.
+     * Completes when the next attempt is due. Fails with the claim's failure if the start should give up.
      *
-     * @param mayRetry false if the start has nothing that another start would lack
+     * @param mayRetry false if the start can give up at once, because it holds nothing that a new start would lack
      */
     Future<Void> next(Future<?> claim, boolean mayRetry) {
         if (attempts++ == 0) {

@@ -22,11 +22,13 @@ import java.util.function.Function;
 import java.util.function.Supplier;
 
 /**
- * The state of a cluster's shard, from a {@link TakeOver}. Its disk goes with its node, so the reservation of ids is kept in Redis.
+ * The state of a cluster's shard, from a {@link TakeOver}. The next owner won't see this disk, so the id reservation is
+ * kept in Redis.
  *
  * @param formats the gate of the whole cluster, because each node may be the next owner
  * @param mayCreate true while this owner may write a reservation into a Redis that has none
- * @param beginCopies does nothing if they have begun, or aren't wanted; fails while the cluster can't have their format
+ * @param beginCopies starts to copy reservations to the tier, unless that has begun or isn't wanted; fails while the
+ *     cluster can't begin the copies' format
  */
 record ClusterState(
         Vertx vertx,
@@ -42,7 +44,7 @@ record ClusterState(
         return kind.apply(ground);
     }
 
-    /** Asks Redis, which may have failed over since the start. */
+    /** Fetches the run id anew, because Redis may have failed over since the start. */
     @Override
     public Future<String> redisRunId() {
         return found.live().liveLog().facts().map(RedisFacts::runId);
@@ -80,7 +82,10 @@ record ClusterState(
         return write(copies.last(reservation));
     }
 
-    /** The next owner trusts the registry if it finds a reservation. It would take a stream that the registry has lost for an idle one. */
+    /**
+     * Writes a reservation to Redis, but doesn't replace a lost one unless that is allowed. The next owner trusts the
+     * registry if it finds a reservation, and would treat a stream that the registry has lost as idle.
+     */
     private Future<Void> write(String reservation) {
         LiveLog liveLog = found.live().liveLog();
         return mayCreate.get()
@@ -107,7 +112,7 @@ record ClusterState(
                         }));
     }
 
-    /** The shard may go on at a machine whose clock is behind. */
+    /** Lists all frontiers, because the shard may continue on a machine whose clock is behind. */
     @Override
     public IdReservation.Stop stop(IdReservation ids, Collection<KeeperStream> streams) {
         return ids.handOver(streams);

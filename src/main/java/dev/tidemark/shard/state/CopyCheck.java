@@ -11,8 +11,9 @@ import dev.tidemark.tier.TierOwner;
 import io.vertx.core.Future;
 
 /**
- * A take-over's comparison of the reservation in Redis with its copy in the tier. It finds a loss, refuses a run of Redis that the shard has
- * left, and waits out the lease of an owner on another primary. Its steps never overlap; any thread reads.
+ * Compares the reservation in Redis with its copy in the tier, during a take-over. The comparison detects a loss,
+ * refuses a run of Redis that the shard has left, and waits out the lease of an owner on another primary. The steps
+ * never overlap; any thread reads.
  */
 final class CopyCheck {
     private final Machine machine;
@@ -22,17 +23,20 @@ final class CopyCheck {
 
     private volatile LastReservation found = LastReservation.of("", "", 0);
 
-    /** The copy that the listing after our claim has shown. */
+    /** The copy in the listing that followed this owner's claim. */
     private volatile ReservationCopy copy = ReservationCopy.NONE;
 
     private volatile Future<?> leaseEnded = Future.succeededFuture();
 
-    /** True if the last owner has ended its term in the tier, so that nobody serves. */
+    /** True if the last owner has ended its term in the tier, so that no owner serves. */
     private volatile boolean isAfterStop;
 
     private volatile boolean isOnLeftRun;
 
-    /** @param isUnsafe {@code cluster.unsafe_takeover}: the copies of others count, but we store none, never wait, and refuse no run */
+    /**
+     * @param isUnsafe {@code cluster.unsafe_takeover}: other owners' copies are still compared, but this owner stores
+     *     none, never waits, and refuses no run
+     */
     CopyCheck(Machine machine, LiveLog liveLog, ReservationCopies copies, boolean isUnsafe) {
         this.machine = machine;
         this.liveLog = liveLog;
@@ -40,7 +44,11 @@ final class CopyCheck {
         this.isUnsafe = isUnsafe;
     }
 
-    /** @param reserved the text of the reservation */
+    /**
+     * Reads Redis's run and clock, and combines them with the reservation.
+     *
+     * @param reserved the text of the reservation
+     */
     Future<?> readRedis(Future<String> reserved) {
         Future<String> run = liveLog.ends().history();
         Future<Long> redisMs = liveLog.timeMs();
@@ -64,13 +72,18 @@ final class CopyCheck {
         return copies.hasBegun() && liveLog.replicas().lag();
     }
 
-    /** Takes the listing before our claim. A claim from a run that was left would end the term of the rightful owner. */
+    /**
+     * Checks the listing that precedes this owner's claim. A claim from a run that the shard has left would end the
+     * rightful owner's term.
+     */
     void beforeClaim(TierOwner listed) {
         isAfterStop = listed.isNewestAStop() || (isAfterStop && listed.isNewestOurs());
         refuseLeftRun(listed.newestCopy());
     }
 
-    /** Takes the listing after our claim, and announces our run if it is new. */
+    /**
+     * Checks the listing that follows this owner's claim, and records the run of Redis in the tier if that run is new.
+     */
     Future<Void> afterClaim(Term ours, Term.Listed listed) {
         refuseLeftRun(listed.copy());
         beginCopiesIf(listed.format() >= StoredFormat.TERMS);

@@ -38,7 +38,10 @@ final class DeletedStreams {
         this.file = file;
     }
 
-    /** Records a deletion. Those that come during a write share the next one. Never fails, because deletions must free a full disk. */
+    /**
+     * Records a deletion. Deletions that arrive during a write share the next one. Never fails, because deletions must
+     * work on a full disk.
+     */
     synchronized Future<Void> add(StreamId stream) {
         waiting.add(stream.generation());
         if (waiting.size() == 1) {
@@ -57,7 +60,7 @@ final class DeletedStreams {
     }
 
     /**
-     * Takes the deleted streams out of a copy of the registry. Blocks.
+     * Removes the deleted streams from a copy of the registry. Blocks.
      *
      * @return the listing with these streams as unfinished deletions
      */

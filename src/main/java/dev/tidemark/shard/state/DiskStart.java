@@ -14,11 +14,11 @@ import java.util.concurrent.Executors;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** The steps of a start on the data directory that both kinds of state take. They block. */
+/** The steps of a start on the data directory that {@link LocalState} and {@link TakeOver} share. They block. */
 final class DiskStart {
     private static final Logger LOG = LoggerFactory.getLogger(DiskStart.class);
 
-    /** The shards of a node share these threads. */
+    /** Number of threads that write to shared queues. The shards of a node share them. */
     private static final int WRITERS = 4;
 
     private DiskStart() {}
@@ -43,7 +43,7 @@ final class DiskStart {
         };
     }
 
-    /** Opens the archives, and notes in {@code steps} how they are closed. */
+    /** Opens the archives, and registers their closing in {@code steps}. */
     static Archive archive(Machine machine, ShardOptions options, DataDirectory data, StartSteps steps) {
         Archive archive = machine.archive(data.archive(), options.limits());
         steps.undoBy(() -> machine.vertx().executeBlocking(Executors.callable(() -> {

@@ -14,9 +14,9 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The things that the previous owner has left, now ours.
+ * The state that a start has opened: data directory, live log, records and archives, as the previous owner left them.
  *
- * @param tierOwner our claim to the tier; null if the first upload makes it
+ * @param tierOwner this owner's claim to the tier; null if the first upload stores it
  * @param claims the claims of earlier owners
  */
 public record Found(
@@ -29,11 +29,12 @@ public record Found(
         Evidence.Claims claims,
         Young young) {
     /**
-     * The streams without folders.
+     * The young streams.
      *
-     * @param own the records of the queue's two folders, that of its entries first; empty if there is no queue
-     * @param registered the generations of the young streams that Redis names, and that of the queue if Redis names it
-     * @param newest their newest event, if they came from another machine; else {@link Position#ZERO}
+     * @param own the records of the shared queue's two folders, that of its entries first; empty if there is no queue
+     * @param registered the generations of the young streams in Redis's registry, and that of the queue if it is
+     *     registered
+     * @param newest their newest event, if they came from another machine; otherwise {@link Position#ZERO}
      */
     public record Young(SharedQueue queue, List<StreamRecord> own, Set<Generation> registered, Position newest) {
         /** True if there are young streams, and Redis has lost its data since the last start. */

@@ -13,11 +13,15 @@ import io.vertx.core.json.JsonObject;
  * @param redisMs the time of Redis's clock
  */
 record LastReservation(Additions additions, String run, long redisMs) {
-    /** Most that we believe Redis's clock to be ahead of ours. The ids of a shard go on at the end of its gap. */
+    /**
+     * Most time by which Redis's clock is trusted to be ahead of this machine's. A shard's ids continue at the end of
+     * its gap, so a wrong clock would push them ahead.
+     */
     private static final long REDIS_LEAD_MS_MAX = 60_000;
 
     /**
-     * The fields that a shard adds to the text of a {@link ReservationFile}. Older versions pass over them, and write none.
+     * The fields that a shard adds to the text of a {@link ReservationFile}. Older versions ignore them, and write
+     * none.
      *
      * @param number see {@link ReservationCopy#number}
      * @param isCopied true if the owner has stored copies, so the cluster has their format
@@ -25,7 +29,7 @@ record LastReservation(Additions additions, String run, long redisMs) {
      * @param replicas the most replicas that the owner has seen on {@code run}
      */
     record Additions(long number, boolean isCopied, boolean isUnchecked, int replicas, String run) {
-        /** The start reports a text that can't be read. */
+        /** Parses the fields. A damaged text yields defaults, because the start reports it elsewhere. */
         static Additions in(String text) {
             JsonObject json = parse(text);
             return new Additions(
@@ -59,7 +63,7 @@ record LastReservation(Additions additions, String run, long redisMs) {
         return new LastReservation(Additions.in(text), run, redisMs);
     }
 
-    /** The replicas that this run has had. One that is disconnected now may be promoted all the same. */
+    /** Number of replicas that this run of Redis has had. One that is disconnected now may still be promoted. */
     int replicas() {
         return additions.run.equals(run) ? additions.replicas : 0;
     }
@@ -74,7 +78,10 @@ record LastReservation(Additions additions, String run, long redisMs) {
         return copy.exists() && (isOlderThan(copy) || !copy.isOn(run) || copy.moves() > 0);
     }
 
-    /** A time above the ids of all earlier owners, which copy each H that is far ahead of Redis's clock. */
+    /**
+     * A time above the ids of all earlier owners. They copy each limit to the tier that is far ahead of Redis's clock,
+     * so that clock bounds the others.
+     */
     long idsBelowMs(ReservationCopy copy, long nowMs) {
         return Math.max(copy.highMs(), Math.min(redisMs, nowMs + REDIS_LEAD_MS_MAX) + IdReservation.LEAD_MS_MAX);
     }

@@ -21,18 +21,18 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The live log of a server and its Redis, which is our own or somebody else's.
+ * A server's live log and its Redis, which is either the server's own child process or external.
  *
  * @param liveLog the open live log, with its prefix claimed
- * @param address the place of Redis
- * @param child our own Redis; null if Redis runs elsewhere
- * @param facts facts that Redis told about itself
+ * @param address the address of Redis
+ * @param child the server's own Redis; null if Redis is external
+ * @param facts the facts that Redis has reported about itself
  */
 public record LiveLogParts(
         LiveLog liveLog, RedisAddress address, @Nullable ChildRedis child, RedisFacts facts) {
     private static final Logger LOG = LoggerFactory.getLogger(LiveLogParts.class);
     private static final int ATTEMPTS = 3;
-    /** Attempts for our own Redis, which is known to answer. */
+    /** Attempts to connect to the server's own Redis, which is known to be running. */
     private static final int ATTEMPTS_CHILD = 10;
 
     private static final long RETRY_MS = 100;
@@ -42,11 +42,11 @@ public record LiveLogParts(
     /**
      * The settings of a shard's Redis.
      *
-     * @param address null to start our own Redis
-     * @param settings gives the settings for the use of the Redis at an address
+     * @param address null to start the server's own Redis
+     * @param settings returns the client's settings for an address
      * @param takePrefix true to take the prefix over from another owner
      * @param memoryHighPercent use of its memory from which Redis counts as nearly full
-     * @param fsync of our own Redis, like {@code maxmemory}
+     * @param fsync applies only to the server's own Redis, as {@code maxmemory} does
      */
     public record Options(
             @Nullable RedisAddress address,
@@ -61,12 +61,12 @@ public record LiveLogParts(
      * The settings by which a node owns a shard. A single server ignores them.
      *
      * @param url {@code cluster.url}
-     * @param leaseMs time after a beat in which no other node takes the shard
+     * @param leaseMs time after a heartbeat in which no other node takes the shard
      * @param isUnsafe {@code cluster.unsafe_takeover}
      */
     public record Tenure(String url, long leaseMs, boolean isUnsafe) {}
 
-    /** Starts our own Redis, unless another one is configured, and opens the live log in there. */
+    /** Starts the server's own Redis, unless an external one is configured, and opens the live log. */
     static Future<LiveLogParts> open(Machine machine, Options options, DataDirectory data) {
         Vertx vertx = machine.vertx();
         PrefixOwner owner = new PrefixOwner(data.id(), data.place(), 0);
@@ -158,7 +158,7 @@ public record LiveLogParts(
         });
     }
 
-    /** The files that our own Redis writes; null if Redis runs elsewhere. */
+    /** The files that the server's own Redis writes; null if Redis is external. */
     public @Nullable AppendOnlyFile appendOnlyFile() {
         return child == null ? null : child.appendOnlyFile();
     }

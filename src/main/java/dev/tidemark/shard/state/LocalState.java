@@ -52,7 +52,10 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import org.jspecify.annotations.Nullable;
 
-/** The state of a single server, whose next start has the same data directory. A tier is only a copy, and may be away. */
+/**
+ * The state of a single server, whose next start has the same data directory. A tier is only a copy, and may be
+ * unreachable.
+ */
 public final class LocalState implements ShardState {
 
     private final Vertx vertx;
@@ -78,7 +81,8 @@ public final class LocalState implements ShardState {
                 .compose(named -> fill(machine, options, data))
                 .map(steps.next("waiting for Redis, and listing the streams on disk"))
                 .compose(filled -> {
-                    // Not earlier: the records know their folder, which the filling replaces.
+                    // Created only now, because the records refer to their folder, which filling it from the tier
+                    // replaces.
                     StreamRecords records = new StreamRecords(data.archive(), machine.disk());
                     Archive archive = DiskStart.archive(machine, options, data, steps);
                     SharedFiles files = new SharedFiles(data, records, archive);
@@ -139,7 +143,10 @@ public final class LocalState implements ShardState {
                 .compose(found -> compare(found, machine).map(marks -> new LocalState(vertx, found, deleted, marks)));
     }
 
-    /** Null for our own Redis, whose files are part of each copy of the directory. */
+    /**
+     * Compares the directory with an external Redis. Null for the server's own Redis, whose files are part of each copy
+     * of the directory.
+     */
     private static Future<@Nullable ProgressMarks> compare(Found found, Machine machine) {
         ReservationFile file = found.data().reservation();
         return found.live().child() != null
@@ -153,8 +160,10 @@ public final class LocalState implements ShardState {
     }
 
     /**
+     * The result of {@link #fill}.
+     *
      * @param isCompared true if the directory was used before, and its tier responds in time
-     * @param marked the watermarks of the streams, if a new directory has got them with a stop mark
+     * @param marked the streams' watermarks, if a new directory was filled from a tier with the marker of a clean stop
      */
     private record Filled(boolean isCompared, Map<StreamRecord, Position> marked) {}
 
@@ -162,8 +171,9 @@ public final class LocalState implements ShardState {
             SharedFiles.Opened young, StreamRecords.Listing folders, Map<StreamRecord, Position> accepted) {}
 
     /**
-     * The positions for the keys of restored streams, if the operator has accepted the loss; else empty. An opening takes a missing key for a
-     * loss. These positions lie above the old server's ids, and keep new ids there through any later start. Blocks.
+     * The positions for the keys of restored streams, if the operator has accepted the loss; otherwise empty. The keys
+     * are needed because an opening treats a missing key as a loss. The positions lie above the old server's ids, and
+     * keep new ids there through any later start. Blocks.
      */
     private static Map<StreamRecord, Position> accepted(
             DataDirectory data, StreamRecords.Listing folders, Archive archive, Clock clock) {
@@ -179,7 +189,10 @@ public final class LocalState implements ShardState {
         return positions;
     }
 
-    /** Gives the registry as it was. A full Redis must not refuse the start, so a failure leaves the keys to the openings. */
+    /**
+     * Creates the keys of restored streams, and returns the registry unchanged. A full Redis must not prevent the
+     * start, so after a failure the openings create the keys.
+     */
     private static Future<Map<String, String>> createKeys(
             LiveLog liveLog, Map<StreamRecord, Position> positions, SharedQueue queue, Map<String, String> registry) {
         return MarkedKeys.create(
@@ -190,7 +203,10 @@ public final class LocalState implements ShardState {
                 .transform(created -> Future.succeededFuture(registry));
     }
 
-    /** Takes the queue and its streams out of the registry, and older ones of their names too. Gives the generations of all these. */
+    /**
+     * Removes the shared queue and its streams from a copy of the registry, and also older streams of their names.
+     * Returns the generations of all these.
+     */
     private static Set<Generation> takeYoung(Map<String, String> registry, SharedQueue queue) {
         Set<Generation> taken = new HashSet<>();
         registry.entrySet().removeIf(entry -> {
@@ -217,9 +233,11 @@ public final class LocalState implements ShardState {
     }
 
     /**
-     * Gives a new data directory the streams that the tier has, each with its newest events. Older ones are read from the tier. Does nothing
-     * if a server has used the directory before: then its archive may lie on a disk that isn't mounted. Without a tier, fails if only a
-     * tier has older events. Fails also if another server has used the tier since this directory did.
+     * Fills a new data directory with the tier's streams, each with its newest events. Older events are read from the
+     * tier.
+     *
+     * <p>A directory that a server has used before is never filled, because its archive may lie on a disk that isn't
+     * mounted. Its start fails if it needs a tier and none is configured, or if another server has used the tier since.
      */
     private static Future<Filled> fill(Machine machine, ShardOptions options, DataDirectory data) {
         Vertx vertx = machine.vertx();
@@ -260,7 +278,7 @@ public final class LocalState implements ShardState {
                                 .map(inTime -> new Filled(inTime, Map.of())));
     }
 
-    /** Runs a check that may refuse the start. False if the tier takes too long for that. */
+    /** Runs a check of the tier that may refuse the start. False if the tier doesn't respond in time. */
     private static Future<Boolean> askTier(Vertx vertx, Callable<?> check) {
         return TierStart.onWorker(vertx, check)
                 .map(true)
@@ -304,7 +322,7 @@ public final class LocalState implements ShardState {
         return ids.stop(streams);
     }
 
-    /** A tier and a backup get their marks with the first record that needs them. */
+    /** Marks only the data directory. A tier and a backup get their markers with the first record that needs them. */
     @Override
     public FormatGate formats() {
         return formats;

@@ -10,14 +10,21 @@ import java.util.List;
 import java.util.Map;
 import java.util.function.Predicate;
 
-/** Gives Redis the streams of a stop mark, or of an accepted loss. Only the first owner has that proof, and the next would take a missing key for a loss. */
+/**
+ * Creates the Redis keys of streams that were restored after a clean stop, or with an accepted loss. Only the first
+ * owner knows that no gap is due, and the next would treat a missing key as a loss.
+ */
 final class MarkedKeys {
-    /** Number of streams whose keys are made side by side. */
+    /** Number of streams whose keys are created concurrently. */
     private static final int AT_ONCE = 32;
 
     private MarkedKeys() {}
 
-    /** @param needsNone true for a stream that Redis knows, or that is young */
+    /**
+     * Creates each stream's keys at its watermark.
+     *
+     * @param needsNone true for a stream that Redis knows, or that is young
+     */
     static Future<?> create(LiveLog liveLog, Map<StreamRecord, Position> watermarks, Predicate<StreamId> needsNone) {
         List<Map.Entry<StreamRecord, Position>> all = watermarks.entrySet().stream()
                 .filter(stream -> hasKeys(stream.getKey().id())

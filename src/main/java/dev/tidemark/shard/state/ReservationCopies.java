@@ -27,13 +27,13 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Writes a shard's reservations of ids, so that the next owner knows a bound of our ids on whichever Redis it starts. Redis gets each
+ * Writes a shard's reservations of ids, so that the next owner knows a bound of the assigned ids on whichever Redis it starts. Redis gets each
  * reservation with a number. The tier gets a {@link ReservationCopy} before the ids are used, if
  *
  * <ul>
  *   <li>a replica lacks the reservation, or may lack its events,
  *   <li>Redis has a new run, or
- *   <li>H is so far ahead of Redis's clock that this clock wouldn't bound a loss.
+ *   <li>the reservation's limit is so far ahead of Redis's clock that this clock wouldn't bound a loss.
  * </ul>
  *
  * Copies begin with {@link StoredFormat#TERMS}. Any thread; one reservation at a time.
@@ -41,19 +41,28 @@ import org.slf4j.LoggerFactory;
 final class ReservationCopies implements Replicas.Witness {
     private static final Logger LOG = LoggerFactory.getLogger(ReservationCopies.class);
 
-    /** Longest wait of a reservation for its copy. The requests go on. */
+    /** Longest time that a reservation waits for its copy. The requests aren't cancelled. */
     private static final long PATIENCE_MS = 2_000;
 
     /** Pause after a copy that has failed. */
     private static final long RETRY_MS = 500;
 
-    /** Time in which the stripes reconnect to a new run. Our next number would hide a loss there until their fences show it. */
+    /**
+     * Time in which the stripes reconnect to a new run. Reservations wait that long, because the next number would hide
+     * a loss until the fences show it.
+     */
     private static final long FENCES_MS = 500;
 
-    /** Most that H's steps shrink for a clock that is ahead. A node gives up its shards a second later. */
+    /**
+     * Most time by which the limit's steps shrink for a clock that is ahead. A node whose clock is a second further
+     * ahead gives up its shards.
+     */
     private static final long CLOCK_LEAD_MS_MAX = 4_000;
 
-    /** The numbers of a term begin at that of its claim, times this. So owners on two primaries never use the same. */
+    /**
+     * A term's reservations are numbered from its claim's number times this. So owners on two primaries never use the
+     * same number.
+     */
     private static final long NUMBERS_PER_CLAIM = 1L << 30;
 
     private final Vertx vertx;
@@ -63,7 +72,10 @@ final class ReservationCopies implements Replicas.Witness {
     private final Supplier<@Nullable Term> term;
     private final Path data;
 
-    /** A slot may move back to a primary that it has left, and a primary that is replaced stops by itself. */
+    /**
+     * In a Redis Cluster no run is refused: a slot may move back to a primary that it has left, and a replaced primary
+     * stops by itself.
+     */
     private final boolean isRedisCluster;
 
     private volatile boolean hasBegun;
@@ -76,7 +88,10 @@ final class ReservationCopies implements Replicas.Witness {
     /** True if the last reservation says that only this Redis has the events. */
     private volatile boolean isUnreplicated;
 
-    /** True if the tier has that reservation too. A replica then shows the next owner a loss, with it or without it. */
+    /**
+     * True if the tier has a copy of that unreplicated reservation. The next owner then detects the loss on a replica,
+     * whether or not the replica has the reservation.
+     */
     private volatile boolean isRecorded;
 
     // Guarded by this.
@@ -99,7 +114,9 @@ final class ReservationCopies implements Replicas.Witness {
 
     private record Serving(IdReservation ids, BooleanSupplier isCutOff) {}
 
-    /** @param term gives null until the owner may serve */
+    /**
+     * @param term returns null until the owner may serve
+     */
     ReservationCopies(
             Machine machine,
             LiveLog liveLog,
@@ -118,7 +135,7 @@ final class ReservationCopies implements Replicas.Witness {
 
     // ---- the start
 
-    /** Goes on from the reservation in Redis. */
+    /** Continues from the reservation in Redis. */
     synchronized void follow(LastReservation found) {
         liveLog.replicas().expect(found.replicas());
         replicasWritten = found.replicas();
@@ -130,9 +147,10 @@ final class ReservationCopies implements Replicas.Witness {
     }
 
     /**
-     * Goes on from the copy that a listing after our claim has shown, and announces our run unless that copy does.
+     * Continues from the copy in the listing that followed this owner's claim. Records the run of Redis in the tier,
+     * unless that copy has it.
      *
-     * @param isAfterStop true if no owner serves, so that we may return to a run that was left
+     * @param isAfterStop true if no owner serves, so that the shard may return to a run that it has left
      */
     Future<Void> follow(LastReservation found, ReservationCopy copy, Term ours, boolean isAfterStop) {
         synchronized (this) {
@@ -144,13 +162,16 @@ final class ReservationCopies implements Replicas.Witness {
         return hasBegun && (!copy.exists() || found.mayHaveRival(copy)) ? announce(ours) : Future.succeededFuture();
     }
 
-    /** Comes once the cluster has the format. */
+    /** Turns the copies on. Call it once the cluster has their format. */
     void begin() {
         hasBegun = true;
         liveLog.replicas().reportTo(this);
     }
 
-    /** The same for a shard that serves already. Its appends go on as before until the first copy is stored. */
+    /**
+     * Turns the copies on for a shard that already serves. Its appends continue as before until the first copy is
+     * stored.
+     */
     void beginWhileServing() {
         isFirstCopyDue = true;
         begin();
@@ -190,7 +211,10 @@ final class ReservationCopies implements Replicas.Witness {
         movedNs = clock.monotonicNs();
     }
 
-    /** Repeats a number that Redis has confirmed. So a Redis that has lost nothing shows no loss, and needs no write. */
+    /**
+     * Stores a copy that only records the run. It repeats a number that Redis has confirmed, so a Redis that has lost
+     * nothing shows no loss, and needs no write.
+     */
     private synchronized Future<Void> announce(Term ours) {
         return copy(ours, confirmedNumber, ++moves, confirmedHighMs);
     }
@@ -204,7 +228,10 @@ final class ReservationCopies implements Replicas.Witness {
 
     // ---- reservations
 
-    /** The text of the last reservation, for a hand-over. A later one could overtake it in Redis, and leave its copy for a sign of a loss. */
+    /**
+     * The text of the last reservation, for a hand-over. Further reservations are refused: one could overtake this one
+     * in Redis, and its copy would then look like a loss.
+     */
     synchronized String last(String text) {
         hasEnded = true;
         return numbered(text);
@@ -220,7 +247,7 @@ final class ReservationCopies implements Replicas.Witness {
     }
 
     /**
-     * Completes when the ids may be used. Only once the copies have begun.
+     * Writes a reservation, and completes when its ids may be used. Call it only once the copies have begun.
      *
      * @param mayCreate see {@link LiveLog#reserveAndCount}
      * @param onWritten runs when Redis has the reservation
@@ -275,7 +302,10 @@ final class ReservationCopies implements Replicas.Witness {
         return hasBegun ? clockLeadMs : 0;
     }
 
-    /** True if a copy was made. One that hangs keeps further ones from piling up. */
+    /**
+     * Copies a reservation to the tier if necessary; true if it did. No further copy begins while one hangs, so that
+     * they don't pile up.
+     */
     private synchronized Future<Boolean> copyIf(boolean isNeeded, long written, long highMs) {
         confirmedNumber = written;
         confirmedHighMs = highMs;
@@ -313,7 +343,7 @@ final class ReservationCopies implements Replicas.Witness {
         return true;
     }
 
-    /** Called with the lock, so that copies are ordered as their runs are. */
+    /** Stores a copy. The caller holds this object's lock, so that copies are ordered as their runs are. */
     private Future<Void> copy(Term ours, long ofNumber, long ofMoves, long highMs) {
         String present = run;
         boolean isAnyRunFit = mayReturn || isRedisCluster;
@@ -365,7 +395,10 @@ final class ReservationCopies implements Replicas.Witness {
         return differs && !isCutOff();
     }
 
-    /** A start acknowledges nothing, and writes to Redis before its first reservation. */
+    /**
+     * Writes are always allowed during the start, which acknowledges nothing, and writes to Redis before its first
+     * reservation.
+     */
     @Override
     public boolean allowsAppends() {
         return isRecorded || isFirstCopyDue || serving == null;

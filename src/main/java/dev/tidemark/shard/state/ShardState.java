@@ -5,15 +5,16 @@ import dev.tidemark.shard.ShardIds;
 import dev.tidemark.shard.storage.Storage;
 
 /**
- * The things that a shard's previous owner has left, and the way to leave them to the next one. {@link LocalState} trusts the shard's disk.
- * {@link ClusterState} trusts Redis and the tier, because the next owner runs on another machine. Any thread.
+ * The state that a shard's previous owner has left, and the means to pass it to the next one. {@link LocalState} trusts
+ * the shard's disk. {@link ClusterState} trusts Redis and the tier, because the next owner runs on another machine. Any
+ * thread.
  */
 public interface ShardState extends ShardIds.Store {
     Found found();
 
-    /** Keeps older servers away from everything here, before a newer format is written. */
+    /** The gate that locks older versions out of this state before a newer format is written. */
     FormatGate formats();
 
-    /** Chooses the kind of the shard. Called once. */
+    /** Creates the shard's kind of storage. Called once. */
     Storage storage(Storage.Ground ground);
 }

@@ -5,13 +5,17 @@ import dev.tidemark.tier.TierOwner;
 import io.vertx.core.Future;
 
 /**
- * The order in which a new owner claims a cluster's shard. A new step is a method of {@link Ports}, a call here, and its work in
- * {@link TakeOver}.
+ * The order of the steps by which a new owner claims a cluster's shard. A new step needs a method in {@link Ports}, a
+ * call here, and an implementation in {@link TakeOver}.
  */
 public final class Succession {
-    /** Redis, the tier and the new data directory. The steps of the claim in the tier may be repeated. */
+    /**
+     * The operations on Redis, the tier and the new data directory. The steps of the claim in the tier may be repeated.
+     */
     public interface Ports {
-        /** Makes the prefix ours, and ends the connections of others. Fails if a later owner has it. */
+        /**
+         * Claims the Redis prefix, and closes the connections of other owners. Fails if a later owner has the prefix.
+         */
         Future<?> claimRedis();
 
         /** The epoch of the last owner that may have served, as Redis knows it; 0 if there was none. */
@@ -20,63 +24,73 @@ public final class Succession {
         /** Reads the records of the streams, the tombstones and the reservation of ids. */
         Future<?> readRedis();
 
-        /** Makes Redis report our epoch to the next owner, in place of {@link #epochInRedis}. */
+        /** Stores this owner's epoch in Redis, where the next owner finds it instead of {@link #epochInRedis}. */
         Future<?> noteEpoch();
 
-        /** Finds the newest claim in the tier, and gives its epoch; 0 if there is none. */
+        /** Finds the newest claim in the tier, and returns its epoch; 0 if there is none. */
         Future<Long> seeTierOwner();
 
-        /** True if Redis knows streams. Fails unless the prefix is still ours. */
+        /** True if Redis knows streams. Fails unless this owner still has the prefix. */
         Future<Boolean> redisHasStreams();
 
         /**
-         * Stores the claim that follows the one seen, and lists the claims again. Fails if a rival's is there, or if the shard has left this
-         * run of Redis.
+         * Stores the claim that follows the one from {@link #seeTierOwner}, and lists the claims again. Fails if a
+         * rival's claim is there, or if the shard has left this run of Redis.
          *
          * @param mustBeUsed true if an empty tier is an error
          */
         Future<?> claimTier(boolean mustBeUsed);
 
-        /** Begins a {@link Succession#claimTier}, unless one is under way or has succeeded. */
+        /** Begins a {@link Succession#claimTier}, unless one is in progress or has succeeded. */
         Future<Long> tierClaim();
 
         /**
-         * Succeeds if the last owner that had the right to serve has ended, so that we can continue its term without a claim. Comes after
-         * {@link #readRedis}.
+         * Succeeds if the last owner that had the right to serve has ended, so that this owner can continue its term
+         * without a claim. Call {@link #readRedis} first.
          */
         Future<?> continueTerm();
 
         /**
-         * Completes after a moment, and reports that the start waits for the tier. Fails if it should give up.
+         * Completes after a moment, and reports that the start waits for the tier. Fails if the start should give up.
          *
-         * @param tierClaim is under way, or has failed
+         * @param tierClaim is in progress, or has failed
          */
         Future<?> waitForTier(Future<?> tierClaim);
 
-        /** Makes the previous owner's voucher ours, if that is good. */
+        /** Takes over the previous owner's {@link dev.tidemark.shard.interim.Voucher}, if that is valid. */
         Future<?> inheritVoucher();
 
         /**
          * True if this owner serves from Redis alone, and restores nothing.
          *
-         * @param tierClaim may be under way, or have failed
+         * @param tierClaim may be in progress, or have failed
          */
         Future<Boolean> isInterim(Future<?> tierClaim);
 
-        /** Writes archives and records to the directory. True if the claim seen is a stop mark of exactly these archives. */
+        /**
+         * Writes archives and records to the directory. True if the previous claim marks a clean stop with exactly
+         * these archives.
+         */
         Future<Boolean> restore();
 
-        /** Adds the evidence of the reservation's copy in the tier. Completes when no earlier owner calls a read complete on another primary. */
+        /**
+         * Adds the evidence of the reservation's copy in the tier. Completes when the lease of any earlier owner on
+         * another primary has ended.
+         */
         Future<Evidence.Claims> compareCopy(Evidence.Claims claims);
 
-        /** Writes the reservation of ids to the directory: that of the stop mark, or else that of Redis. */
+        /**
+         * Writes the id reservation to the directory: the one in the marker of a clean stop if {@code ofMark}, and
+         * otherwise the one in Redis.
+         */
         Future<?> inheritReservation(boolean ofMark);
     }
 
     private Succession() {}
 
     /**
-     * Takes the shard over: in Redis first, because only then what it has can't change any more, and then in the tier.
+     * Takes the shard over. Redis is claimed first, because only then its data can't change any more, and the tier
+     * second.
      *
      * @param doubted true if other nodes know that Redis may have lost events of this shard
      */
@@ -84,19 +98,23 @@ public final class Succession {
         return ports.claimRedis().compose(ours -> {
             Future<?> read = ports.readRedis();
             Future<Long> first = ports.tierClaim();
-            // A claim under way uses the data directory.
+            // Even after a failure, wait for the claim, because it uses the data directory.
             return read.recover(failure -> first.transform(ended -> Future.failedFuture(failure)))
                     .compose(known -> rightToServe(ports, first))
                     .compose(right -> ports.inheritVoucher().compose(inherited -> begin(ports, right.claim, doubted)));
         });
     }
 
-    /** @param claim the last attempt; gives the epoch in the tier before it */
+    /**
+     * The right to serve.
+     *
+     * @param claim the last attempt to claim the tier; returns the epoch that the tier had before
+     */
     private record Right(Future<Long> claim) {}
 
     /**
-     * Waits until an earlier owner can't serve beside us, even on a Redis that has forgotten our claim: that owner has ended, or will find our
-     * claim in the tier.
+     * Waits until no earlier owner can serve beside this one, even on a Redis that has lost the new claim. An earlier
+     * owner has either ended, or will find the new claim in the tier.
      */
     private static Future<Right> rightToServe(Ports ports, Future<Long> claim) {
         Future<?> right = Future.any(claim, ports.continueTerm());
@@ -118,17 +136,20 @@ public final class Succession {
                 .compose(ports::compareCopy);
     }
 
-    /** True if an owner has lost one of its two claims for good. A failover may give it Redis back, but never the tier. */
+    /**
+     * True if an owner has permanently lost one of its two claims. A failover may restore its claim in Redis, but never
+     * the one in the tier.
+     */
     public static boolean isFenced(boolean inRedis, TierOwner tier) {
         return inRedis || tier.isFenced();
     }
 
     /**
-     * Redis is asked between the look at the tier's owner and the claim, and answers only while the shard is ours. So a server that was paused
-     * during its start can't outbid its successor.
+     * Claims the tier. Between the listing and the claim, a request goes to Redis that succeeds only while this owner
+     * has the prefix. So a server that was paused during its start can't override its successor.
      *
-     * <p>The next owner takes a higher epoch in the tier than in Redis for a loss. So Redis gets our epoch before the tier does, unless there is
-     * such a loss: that must show until a start has recorded it.
+     * <p>The next owner treats a higher epoch in the tier than in Redis as a loss. So Redis gets the new epoch before
+     * the tier does, unless there is such a loss: that must stay visible until a start has recorded it.
      */
     static Future<Long> claimTier(Ports ports) {
         return ports.seeTierOwner().compose(seen -> {

@@ -27,9 +27,9 @@ final class SuccessorCheck {
     private SuccessorCheck() {}
 
     /**
-     * Waits for a listing. A time-out or a failure rules out no successor.
+     * A check that waits for a listing. A timeout or a failure doesn't rule out a successor.
      *
-     * @param term gives null until the owner may serve
+     * @param term returns null until the owner may serve
      * @param moves see {@link PrefixOwner.Witness#moveTo}
      */
     static PrefixOwner.Witness strict(
@@ -60,7 +60,7 @@ final class SuccessorCheck {
     }
 
     /**
-     * Reports no successor if the tier is unreachable or slow, for {@code cluster.unsafe_takeover}.
+     * A check that reports no successor if the tier is unreachable or slow, for {@code cluster.unsafe_takeover}.
      *
      * @param hasSuccessor blocks
      */

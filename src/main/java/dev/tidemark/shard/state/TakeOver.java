@@ -55,14 +55,16 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Takes a cluster's shard over from its previous owner, and fills a new data directory. The tier has what was archived, and Redis has everything else: the newest events, the
- * streams that the tier doesn't know yet, present settings, tombstones, and the ids that the previous owner may have given.
+ * Takes a cluster's shard over from its previous owner, and fills a new data directory. The tier has the archived
+ * events, and Redis has everything else: the newest events, the streams that the tier doesn't know yet, current
+ * settings, tombstones, and the previous owner's id reservation.
  *
- * <p>Only a tombstone deletes a stream, in Redis or in the tier. A stream that Redis doesn't know stays, because Redis may have lost its data.
+ * <p>Only a tombstone deletes a stream, in Redis or in the tier. A stream that Redis doesn't know stays, because Redis
+ * may have lost its data.
  */
 public final class TakeOver {
 
-    /** All owners of a shard give its shared queue the same generation, so that a tier never has two. */
+    /** All owners of a shard use this generation for its shared queue, so that a tier never has two queues. */
     private static final Generation QUEUE = new Generation(1);
 
     /** Longest wait for the claim in the tier, if an interim owner could serve. */
@@ -71,7 +73,7 @@ public final class TakeOver {
     /** Most streams whose archives are fetched while clients wait, if an interim owner could serve. */
     private static final int FETCHED_MAX = 100;
 
-    /** Idle streams that take as long to fetch as one that may have a folder. */
+    /** Number of idle streams that take as long to fetch as one stream that may have a folder. */
     private static final int IDLE_PER_FOLDER = 20;
 
     private final Vertx vertx;
@@ -86,7 +88,7 @@ public final class TakeOver {
     /** Null until this owner may serve. With {@code cluster.unsafe_takeover}, null until it has a claim. */
     private volatile @Nullable Term term;
 
-    // Each is made by the first step that needs it, and the steps never overlap.
+    // Each of these is created by the first step that needs it. The steps never overlap.
     private volatile @Nullable Restore restore;
     private volatile @Nullable Archive archive;
     private volatile @Nullable LiveLog connected;
@@ -94,7 +96,10 @@ public final class TakeOver {
     /** The shared queue, if the preparation has read it. */
     private volatile SharedFiles.@Nullable Opened early;
 
-    /** Made by {@link #open}. A pool of the preparation would end with the interim owner's deployment, and drop the queue's writes. */
+    /**
+     * Created by {@link #open}. A pool from {@link #prepare} would close with the interim owner's deployment, and drop
+     * the queue's writes.
+     */
     private volatile @Nullable Executor writer;
 
     private volatile @Nullable Claiming claimed;
@@ -121,10 +126,10 @@ public final class TakeOver {
     }
 
     /**
-     * Copies and opens the streams while another owner still serves them, and changes nothing that others see. {@link #open} then copies
-     * only those that have changed in the tier.
+     * Copies and opens the streams while another owner still serves them, and changes nothing that others see. {@link
+     * #open} then copies only those that have changed in the tier.
      *
-     * @param ofInterim true if that owner is an interim one, which changes nothing there
+     * @param ofInterim true if that owner is an interim one, which changes nothing in the tier
      */
     public Future<Void> prepare(DataDirectory data, boolean ofInterim) {
         followsInterim = ofInterim;
@@ -203,17 +208,26 @@ public final class TakeOver {
         return ours == null ? "" : new TermNote(tenure.url(), ours).text();
     }
 
-    /** The last step before the shard serves. Until then, the next owner sees any loss that this start has seen. */
+    /**
+     * Stores this owner's epoch in Redis, as the last step before the shard serves. Until then, the next owner sees any
+     * loss that this start has seen.
+     */
     public Future<?> finish() {
         return Objects.requireNonNull(claimed).noteEpoch();
     }
 
-    /** Completes once an interim owner has claimed the tier. So the tier takes writes, and no earlier owner changes it any more. */
+    /**
+     * Completes once an interim owner has claimed the tier. That shows that the tier accepts writes, and that no
+     * earlier owner changes it any more.
+     */
     public Future<?> claimTier() {
         return Objects.requireNonNull(claimed).tierClaim();
     }
 
-    /** True if the start or the running shard waits for the tier, or if the start has failed for want of it. Any thread. */
+    /**
+     * True if the start or the running shard waits for the tier, or if the start has failed because the tier was
+     * unreachable. Any thread.
+     */
     public boolean waitsForTier() {
         Claiming claiming = claimed;
         return wait.waits() || (claiming != null && (claiming.liveLog.waitsForTier() || claiming.copies.waits()));
@@ -236,7 +250,10 @@ public final class TakeOver {
                 .open(Objects.requireNonNull(restore).records(), QUEUE, options.young(), ofOwner);
     }
 
-    /** All owners of a shard go by one name, because its streams don't belong to their directories. */
+    /**
+     * The shard's live log. All owners of a shard use the same id for it, because the streams don't belong to their
+     * data directories.
+     */
     private LiveLog liveLog(DataDirectory data) {
         PrefixOwner.Witness witness = tenure.isUnsafe()
                 ? SuccessorCheck.lenient(vertx, () -> hasSuccessor(data))
@@ -260,7 +277,7 @@ public final class TakeOver {
         return same;
     }
 
-    /** A number that rises while {@link #prepare} and {@link #open} get on. Any thread. */
+    /** A number that rises while {@link #prepare} and {@link #open} make progress. Any thread. */
     public long progress() {
         Restore underWay = restore;
         return underWay == null ? 0 : underWay.steps();
@@ -290,7 +307,7 @@ public final class TakeOver {
                 + ", where the archive of this shard was; perhaps its disk isn't mounted");
     }
 
-    /** Does the steps of a {@link Succession}, and keeps the result of each for the later ones. */
+    /** Implements the steps of a {@link Succession}, and keeps the result of each for the later ones. */
     private final class Claiming implements Succession.Ports {
         private final DataDirectory data;
         private final LiveLog liveLog;
@@ -313,7 +330,7 @@ public final class TakeOver {
         private volatile Future<Optional<Voucher.Left>> vouched = notAsked();
         private volatile Future<?> epochNoted = notAsked();
 
-        /** Empty if this owner won't be an interim one. */
+        /** The streams' ends in Redis; empty if this owner won't be an interim one. */
         private volatile Future<Map<String, String>> ends = notAsked();
 
         private volatile Future<Long> tierClaim = notAsked();
@@ -371,7 +388,7 @@ public final class TakeOver {
             Future<Collection<String>> tombstones = liveLog.tombstones();
             known = Future.all(registered, tombstones)
                     .compose(read -> vertx.executeBlocking(() -> records(registered.result(), tombstones.result())));
-            // An owner whose epoch is missing in between may have served on another Redis.
+            // If an epoch is missing between the last owner's and this one, its owner may have served on another Redis.
             vouched = doubted || liveLog.claimBefore() != epoch - 1
                     ? Future.succeededFuture(Optional.empty())
                     : voucher.find(epochInRedis());
@@ -382,7 +399,10 @@ public final class TakeOver {
             return Future.join(known, reservationRead, vouched, ends);
         }
 
-        /** A shared queue changes all the time, so its copy is outdated unless nobody uploads. */
+        /**
+         * True if the preparation's copy is nearly current. A shared queue changes all the time, so its copy is
+         * outdated unless the old owner was an interim one.
+         */
         private boolean isPrepared() {
             return connected != null && (followsInterim || !hasQueue());
         }
@@ -395,7 +415,10 @@ public final class TakeOver {
             return tierClaim;
         }
 
-        /** Without a voucher, no further owner continues the term on this run before it has asked the tier. */
+        /**
+         * Withdraws the voucher if the shard has left this run. No further owner then continues the term here before it
+         * has checked the tier.
+         */
         private Future<Long> endTermIfLeft(Throwable failure) {
             return (check.isOnLeftRun() ? voucher.withdraw() : Future.succeededFuture())
                     .transform(ended -> Future.failedFuture(failure));
@@ -471,7 +494,8 @@ public final class TakeOver {
             owner = vertx.executeBlocking(() -> owner(data));
             return owner.compose(ours -> TierStart.onWorker(vertx, () -> {
                 seen = ours.newest();
-                // A claim whose request has failed may be stored, and would pass for that of a forgotten owner.
+                // An own claim may be stored although its request failed. It must not look like that of an owner that
+                // Redis has forgotten.
                 epochSeen = epochSeen >= 0 && ours.isNewestOurs() ? epochSeen : ours.newestShardEpoch();
                 return epochSeen;
             }));
@@ -526,7 +550,10 @@ public final class TakeOver {
             return (ofMark ? createLiveLogs() : Future.succeededFuture()).compose(created -> writeReservation(ofMark));
         }
 
-        /** Redis gets a reservation only afterwards, so an end in between is announced as a possible loss. */
+        /**
+         * Creates the restored streams' keys. Redis gets a reservation only afterwards, so a kill in between is
+         * reported as a possible loss.
+         */
         private Future<?> createLiveLogs() {
             return MarkedKeys.create(
                     liveLog,
@@ -546,7 +573,7 @@ public final class TakeOver {
         }
     }
 
-    /** The records that Redis has. A tombstone takes the place of a description. */
+    /** The records that Redis has. A tombstone overrides its stream's entry in the registry. */
     private static Map<StreamId, StreamRecord> records(Map<String, String> registered, Collection<String> tombstones)
             throws IOException {
         Map<StreamId, StreamRecord> records = new HashMap<>();
@@ -568,7 +595,7 @@ public final class TakeOver {
         List<StreamRecord> restored = Objects.requireNonNull(restore).records();
         StreamRecords folders = new StreamRecords(data.archive(), machine.disk());
         SharedFiles.Opened read = early;
-        // The index is gone if the queue was written anew.
+        // The queue is opened again if it was restored anew, which removes its index.
         SharedFiles.Opened shared = read != null
                         && Files.exists(Archive.folderOf(
                                 data.archive(), read.own().get(1).id()))
@@ -581,7 +608,7 @@ public final class TakeOver {
                 known.rest(stream -> withFolders.contains(stream) || queue.knows(stream), machine.store(url())));
         known.all().stream().filter(record -> queue.knows(record.id())).forEach(rest::add);
         queue.catchUp(rest, options.streams().defaults()).forEach(folders::create);
-        // The claims tell whether Redis has lost data, so Redis needn't name the queue.
+        // The claims show whether Redis has lost data, so the queue needn't be in the registry.
         Set<Generation> registered = Stream.concat(shared.own().stream(), known.all().stream())
                 .map(record -> record.id().generation())
                 .collect(Collectors.toSet());

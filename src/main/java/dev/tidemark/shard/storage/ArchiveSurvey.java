@@ -27,21 +27,22 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Looks after the streams that nobody uses: notices missing files, and has the events folded that dead processes left in Redis. No round waits
- * for {@link Archive#heads}: a folder with unread heads is taken up again once a second. One event loop; the looks run on workers.
+ * Checks streams in the background, even if nobody uses them: detects missing files, and folds the events that killed
+ * processes have left in Redis. No round waits for the reading of files' headers ({@link Archive#heads}); a folder with
+ * unread headers is checked again once a second. One event loop; the checks run on workers.
  */
 final class ArchiveSurvey implements Orphans.Ports {
     private static final Logger LOG = LoggerFactory.getLogger(ArchiveSurvey.class);
 
-    /** Number of archives that are looked at before a pause. */
+    /** Number of archives that are checked before a pause. */
     private static final int SURVEYED_AT_ONCE = 64;
 
     private static final long SURVEY_PAUSE_MS = 20;
-    /** The folders of idle streams are looked at slowly, and with a long pause between two rounds. */
+    /** Number of idle streams' folders that are checked in a second. Their rounds are slow, and far apart. */
     private static final int IDLE_A_SECOND = 100;
 
     private static final long IDLE_SURVEY_MS = 600_000;
-    /** Time in which the first clients have their streams opened before those of dead processes are folded. */
+    /** Delay before the events of killed processes are folded, so that the first clients' streams are opened first. */
     private static final long ORPHANS_MS = 2_000;
 
     private final Storage.Ground ground;
@@ -50,9 +51,9 @@ final class ArchiveSurvey implements Orphans.Ports {
     private final RetentionVerticle retention;
     private final Archive archives;
 
-    /** The streams whose folders have unread heads, in the order of their turns. Guarded by this. */
+    /** The streams whose folders have unread headers, in the order of their next checks. Guarded by this. */
     private final Set<StreamId> unfinished = new LinkedHashSet<>();
-    /** The streams that a worker looks at now. */
+    /** The streams that a worker is checking. */
     private final Set<StreamId> looking = ConcurrentHashMap.newKeySet();
 
     ArchiveSurvey(Storage.Ground ground, StreamStore store, Folds fold, RetentionVerticle retention) {
@@ -100,8 +101,9 @@ final class ArchiveSurvey implements Orphans.Ports {
     }
 
     /**
-     * Looks at the folders of all archives, some at a time, so that a removed file is noticed even if nobody reads. A stream that has lost
-     * files, or whose folds fail, is folded: that finds out what is left, or whether all is well again.
+     * Checks the folders of all archives, some at a time, so that a removed file is noticed even without a read. A
+     * stream that has lost files, or whose folds fail, is folded: that finds out what is left, or whether it has
+     * recovered.
      */
     private Future<?> survey(Deque<KeeperStream> left) {
         if (left.isEmpty() || isStopping()) {
@@ -188,9 +190,9 @@ final class ArchiveSurvey implements Orphans.Ports {
         }
     }
 
-    // ---- for events that dead processes left in Redis
+    // ---- for events that killed processes left in Redis
 
-    /** Few of these run at a time, so they must not wait for a round of the shared queue. */
+    /** Folds at once. Few of these folds run at a time, so they must not wait for a round of the shared queue. */
     @Override
     public Future<?> fold(LiveStream stream) {
         return fold.foldAll(stream);

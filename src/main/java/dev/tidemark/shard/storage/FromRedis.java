@@ -32,8 +32,8 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The storage of an interim owner, which knows of each archive only the end. It folds, uploads and trims nothing, and can save nothing at a
- * stop. If Redis has lost events, the fence of their stripe tells the next owner.
+ * The storage of an interim owner, which knows only the end of each archive. It folds, uploads and trims nothing, and
+ * can save nothing at a stop. If Redis has lost events, the fence of their stripe shows that to the next owner.
  */
 public final class FromRedis implements Storage {
     /** Longest wait for Redis in a hand-over. Clients wait meanwhile. */
@@ -45,7 +45,7 @@ public final class FromRedis implements Storage {
     private final RedisRecords records;
     private final Retelling retelling;
 
-    /** Null until it is attached. */
+    /** Null until {@link #attach}. */
     private volatile @Nullable StreamDirectory streams;
 
     public FromRedis(Ground ground, Interim interim) {
@@ -53,7 +53,7 @@ public final class FromRedis implements Storage {
         this.interim = interim;
         wait = new TierWait(ground.vertx());
         Supplier<StreamDirectory> attached = () -> Objects.requireNonNull(streams);
-        // The next owner finds the tombstones in Redis, and sees to the tier.
+        // The next owner finds the tombstones in Redis, and removes their streams from the tier.
         records = new RedisRecords(
                 ground,
                 interim,
@@ -127,7 +127,7 @@ public final class FromRedis implements Storage {
         return Future.succeededFuture();
     }
 
-    /** Streams that wake stay awake. */
+    /** Does nothing: streams that wake stay awake. */
     @Override
     public Runnable beginRest(LifeRound lives, EventLoop loop) {
         return () -> {};
@@ -186,7 +186,7 @@ public final class FromRedis implements Storage {
             return needsTier(stream);
         }
 
-        /** Retention waits for its folds as long as this owner lasts. */
+        /** Never completes, so that retention waits for as long as this owner lasts. */
         @Override
         public Future<Position> fold(LiveStream stream) {
             return Promise.<Position>promise().future();

@@ -27,15 +27,18 @@ import java.util.stream.IntStream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** The last fold of a shard that takes no more appends. Logs which events stay only in Redis: an operator must know that. */
+/**
+ * The last fold of a shard that accepts no more appends. Logs which events stay only in Redis, because an operator must
+ * know that.
+ */
 public final class LastFold {
     private static final Logger LOG = LoggerFactory.getLogger(LastFold.class);
-    /** Longest wait for the answers to appends under way. */
+    /** Longest wait for the responses to appends in progress. */
     private static final long QUIET_NS = 2_000_000_000L;
 
     private static final long LOOK_MS = 20;
 
-    /** Number of closed streams that Redis is asked about at a time. */
+    /** Number of closed streams that are checked in Redis at a time. */
     private static final int LOOKS_MAX = 64;
 
     private final Vertx vertx;
@@ -62,12 +65,12 @@ public final class LastFold {
         this.store = store;
     }
 
-    /** Folds every stream that was used. True if that has left nothing. */
+    /** Folds every stream that was used. True if nothing is left unfolded, and the stop may count as clean. */
     Future<Boolean> ofOpenStreams(long timeoutMs) {
         return outcome(foldOpen(), timeoutMs);
     }
 
-    /** The same for the closed streams too. */
+    /** Like {@link #ofOpenStreams}, and also folds the closed streams. */
     Future<Boolean> ofAllStreams(long timeoutMs) {
         return outcome(Future.join(foldOpen(), foldClosed()), timeoutMs);
     }
@@ -85,7 +88,10 @@ public final class LastFold {
                                         <= count.of(stripe).distinct());
     }
 
-    /** True if folded streams leave nothing open. A loss that no event follows isn't archived. */
+    /**
+     * True if a stop after these streams' folds may count as clean. It may not if only Redis shows a loss, because a
+     * loss that no event follows isn't archived.
+     */
     public static boolean mayStopInOrder(Collection<? extends LiveStream> folded) {
         return folded.stream().noneMatch(LiveStream::needsRedisForLoss);
     }
@@ -108,8 +114,8 @@ public final class LastFold {
     }
 
     /**
-     * Folds the events that a killed server has left in streams that nobody has opened since. Without a tier they can wait in Redis. A start
-     * from the tier has no Redis to ask.
+     * Folds the events that a killed server has left in streams that weren't opened since. Without a tier they could
+     * wait in Redis, but a start from the tier won't have this Redis.
      */
     private Future<Void> foldClosed() {
         Future<Void> done = Future.succeededFuture();
@@ -143,7 +149,7 @@ public final class LastFold {
         return order > 0 || (order < 0 && !ids.ids.isAllFolded());
     }
 
-    /** Waits for the appends under way. */
+    /** Waits for the appends in progress. */
     Future<Void> quiet() {
         return quiet(clock.monotonicNs() + QUIET_NS);
     }
@@ -166,7 +172,10 @@ public final class LastFold {
         return stream.liveLogReachable() ? foldNow(stream) : Future.failedFuture("Redis can't be reached");
     }
 
-    /** Also opens a closed stream, which doesn't know yet whether Redis can be reached. */
+    /**
+     * Folds a stream, and opens it if necessary. Unlike an open stream, a closed one doesn't know yet whether Redis is
+     * reachable.
+     */
     private Future<?> foldNow(LiveStream stream) {
         return fold.foldAll(stream)
                 .onFailure(failure -> LOG.warn("stream {} can't be folded: {}", stream.name(), failure.getMessage()));

@@ -46,12 +46,15 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** The storage of a single server: the fold, and archives in the data directory. A folded event is kept. */
+/**
+ * The storage of a single server: the fold, and archives in the data directory. An event counts as durable once it is
+ * folded.
+ */
 public class OnDisk implements Storage {
     private static final Logger LOG = LoggerFactory.getLogger(OnDisk.class);
     private static final long AUDIT_BEAT_MS = 500;
 
-    /** The part of the heap for inflated blocks of all shared queues. */
+    /** The inflated blocks of all shared queues may take the heap divided by this. */
     private static final int KEPT_BLOCKS_PART = 32;
 
     private static final long KEPT_BLOCKS_BYTES_MAX = 64 << 20;
@@ -62,16 +65,16 @@ public class OnDisk implements Storage {
     final ArchiveStreamStore folders;
     final StreamStore store;
 
-    /** Null unless Redis is our own. */
+    /** Null if Redis is external. */
     private final @Nullable Scrubbing scrubbing;
 
-    // Null until they are attached.
+    // Null until attach is called.
     private volatile @Nullable StreamDirectory streams;
     private volatile @Nullable RetentionVerticle retention;
 
     private volatile boolean hasRun;
 
-    /** True once nothing is left to fold in a shard whose start has ended well. */
+    /** True once the last fold has left nothing, in a shard whose start had succeeded. */
     volatile boolean stopsInOrder;
 
     @SuppressWarnings("this-escape") // the fold and the store call back only after the start
@@ -99,12 +102,18 @@ public class OnDisk implements Storage {
         scrubbing = child == null ? null : child.newScrubbing(ground.options().eraseWithinMs());
     }
 
-    /** A small fold mostly waits for the disk, so several lanes help even on one core. Each may hold some slices, so a small heap has fewer. */
+    /**
+     * Number of the fold's lanes. A small fold mostly waits for the disk, so several lanes help even on one core. Each
+     * may hold some slices, so a small heap has fewer.
+     */
     private int foldLanes() {
         return Math.toIntExact(Math.max(2, Math.min(4, ground.machine().heapBytes() / (128 << 20))));
     }
 
-    /** Number of trims side by side. Each ends by reading an entry, which may be large. */
+    /**
+     * Number of concurrent trims. It depends on the heap, because each trim ends by reading an entry, which may be
+     * large.
+     */
     private int trims() {
         return (int) Math.min(
                 256, ground.machine().heapBytes() / (8 << 20) / ground.options().shards());
@@ -125,12 +134,12 @@ public class OnDisk implements Storage {
         return Future.succeededFuture();
     }
 
-    /** The mark that must have passed a young stream before the stream becomes idle. */
+    /** The position that uploads must have reached before a young stream becomes idle. */
     SafeMark copied() {
         return SafeMark.NOT_NEEDED;
     }
 
-    /** The mark up to which the shared queue and the journals may drop events. */
+    /** The position up to which the shared queue and the journals may drop events. */
     SafeMark prunable() {
         return SafeMark.NOT_NEEDED;
     }
@@ -140,29 +149,32 @@ public class OnDisk implements Storage {
         return true;
     }
 
-    /** A folder with its older events from the tier. */
+    /** A reader of a folder that also has the older events from the tier. */
     ArchiveReader withTier(LiveStream stream, ArchiveReader folder) {
         return folder;
     }
 
-    /** Programs may read the keys of a stream in an external Redis. The layout of our own Redis is private. */
+    /**
+     * The data that an idle stream leaves in Redis. Other programs may read its keys in an external Redis, but the
+     * layout of the server's own Redis is private.
+     */
     StreamKeys.Left leftInRedis(KeeperStream stream) {
         boolean keepsKeys = ground.found().live().child() == null && !young.restsEarly(stream.id());
         return keepsKeys && !stream.name().isJournal() ? StreamKeys.Left.KEYS : StreamKeys.Left.NOTHING;
     }
 
-    /** Comes before an idle stream leaves the registry. */
+    /** Called before an idle stream leaves the registry. */
     Future<Void> beforeRest(KeeperStream stream) {
         return Future.succeededFuture();
     }
 
-    /** Deals with the tombstone on disk, once live log and archive of its stream are gone. Blocks. */
+    /** Handles a deleted stream's tombstone on disk, once its live log and archive are gone. Blocks. */
     void settleTombstone(StreamId stream, int stripes) {
         young.queue().changes().removeWithFolder(stream);
         ground.found().records().remove(stream);
     }
 
-    /** Does the folds of a stop. True if they have left nothing. */
+    /** Runs the folds of a stop. True if they have left nothing. */
     Future<Boolean> foldLast(LastFold last, long timeoutMs) {
         // Events of closed streams can wait in Redis only if their loss would be noticed.
         return ground.ids().mayLackAcknowledgements() ? last.ofAllStreams(timeoutMs) : last.ofOpenStreams(timeoutMs);
@@ -392,7 +404,7 @@ public class OnDisk implements Storage {
 
         @Override
         public Future<Void> prepare(LiveStream stream, Position lostThrough) {
-            // No entry may follow the last upload of a stop.
+            // Nothing may be written to the shared queue after the last upload of a stop.
             return ground.work().isStopping()
                     ? Future.failedFuture("the shard stops")
                     : ground.work()
@@ -428,7 +440,7 @@ public class OnDisk implements Storage {
         LastFold last = new LastFold(ground, streams().view(), fold, store);
         return last.quiet()
                 .compose(quiet -> foldLast(last, timeoutMs))
-                // An older Redis looks as if closed streams had nothing left.
+                // In a Redis that has gone back, closed streams only seem to have nothing left.
                 .compose(all -> all
                         ? ground.ids().isRedisOlder().map(older -> !older).otherwise(false)
                         : Future.succeededFuture(false))

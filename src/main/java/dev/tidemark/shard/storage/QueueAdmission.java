@@ -23,7 +23,7 @@ final class QueueAdmission {
     private final SharedQueue queue;
     private final StreamDirectory streams;
     private final Context context;
-    /** Told whenever the queue has got a format. */
+    /** Called whenever the queue has got a format. */
     private final Runnable begun;
 
     private final AtomicBoolean isAsked = new AtomicBoolean();

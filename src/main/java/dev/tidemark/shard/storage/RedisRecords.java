@@ -32,7 +32,10 @@ final class RedisRecords implements RecordStore {
     private final Function<StreamId, Future<Boolean>> isLeavingTier;
     private final BiFunction<StreamRecord, Future<Void>, Future<Void>> afterRemoval;
 
-    /** The texts of the tombstones that this owner has given to Redis, until the tier has nothing of their streams. */
+    /**
+     * The texts of the tombstones that this owner has written to Redis. Each stays until the tier has nothing of its
+     * stream.
+     */
     private final Map<StreamId, String> tombstones = new ConcurrentHashMap<>();
 
     /** @param afterRemoval adds the tier's part to the removal of a stream from this node */
@@ -57,7 +60,10 @@ final class RedisRecords implements RecordStore {
                 : local.create(stream);
     }
 
-    /** A head that has lost its deletion with Redis makes its members anew. The rest of their removal would hit the new ones. */
+    /**
+     * Refuses to recreate a member whose removal hasn't ended, because the rest of that removal would hit the new one.
+     * A head recreates its members if Redis has lost its deletion.
+     */
     private Future<Void> checkRemoved(StreamRecord member) {
         if (member.madeAnewMs() == 0) {
             return Future.succeededFuture();
@@ -71,7 +77,10 @@ final class RedisRecords implements RecordStore {
                         : liveLog.dropTombstone(id));
     }
 
-    /** Nothing takes the creation of a member back in Redis, so one without an answer must be repeated. Fails with Redis's own failure for that. */
+    /**
+     * Creates a member. Its creation in Redis is never undone, so one without a response must be repeated. The future
+     * fails with Redis's own exception, by which the caller decides that.
+     */
     private Future<Void> createMember(CatalogEntry member) {
         return local.create(member)
                 .recover(failure -> Future.failedFuture(
@@ -107,7 +116,7 @@ final class RedisRecords implements RecordStore {
         return afterRemoval.apply(record, local.remove(record));
     }
 
-    /** Makes a tombstone of the previous owner one of ours. */
+    /** Adopts a tombstone of the previous owner. */
     void inherit(StreamRecord tombstone) {
         tombstones.put(tombstone.id(), RecordText.file(tombstone));
     }
@@ -125,8 +134,8 @@ final class RedisRecords implements RecordStore {
     }
 
     /**
-     * Writes to Redis. A write without an answer is repeated for as long as the shard is ours. Otherwise this server might go on with a
-     * stream that its successor takes for deleted.
+     * Writes to Redis. A write without a response is repeated for as long as this owner has the shard. Otherwise this
+     * server might continue with a stream that its successor treats as deleted.
      *
      * @param inDoubt true if Redis may differ from this server already
      */

@@ -12,12 +12,13 @@ import java.util.Map;
 import java.util.function.Supplier;
 
 /**
- * Tells Redis again of the creations, changes and deletions that a failover or a restart has taken. Until the tier has those, a shard's next
- * owner learns them only there. Idle streams need nothing, because the tier has their records. Any thread.
+ * Writes the creations, changes and deletions of streams to Redis again after a failover or a restart has lost them.
+ * Until the tier has those, a shard's next owner finds them only in Redis. Idle streams need nothing, because the tier
+ * has their records. Any thread.
  */
 final class Retelling {
 
-    /** Number of streams that are registered side by side. */
+    /** Number of streams that are registered concurrently. */
     private static final int AT_ONCE = 32;
 
     private final Vertx vertx;
@@ -26,7 +27,7 @@ final class Retelling {
     private final RedisRecords records;
     private final Supplier<StreamDirectory> streams;
 
-    /** See {@link dev.tidemark.livelog.StoredEnds#history}: the Redis that has been told everything. */
+    /** The run of Redis to which everything has been written; see {@link dev.tidemark.livelog.StoredEnds#history}. */
     private volatile String told = "";
 
     Retelling(Storage.Ground ground, RedisRecords records, Supplier<StreamDirectory> streams) {
@@ -37,7 +38,7 @@ final class Retelling {
         this.streams = streams;
     }
 
-    /** Does nothing if Redis is the same as last time. */
+    /** Writes everything again if Redis has restarted or failed over since the last call. */
     Future<Void> ifRedisHasChanged() {
         return ifRedisHasLostAll()
                 .compose(whole -> liveLog.ends().history())
@@ -45,13 +46,19 @@ final class Retelling {
                         history.equals(told) ? Future.succeededFuture() : run().onSuccess(done -> told = history));
     }
 
-    /** Does nothing if Redis has a reservation of ids. That comes back last, so that a next owner knows of the loss until then. */
+    /**
+     * Writes everything again if Redis has no id reservation. The reservation is written last, so that a next owner
+     * sees the loss until then.
+     */
     Future<Void> ifRedisHasLostAll() {
         return liveLog.reserved()
                 .compose(text -> text.isEmpty() ? run().onSuccess(done -> reserveAnew()) : Future.succeededFuture());
     }
 
-    /** A stripe makes its lost key again before its fence, and only the fence shows the loss then. */
+    /**
+     * Writes a new reservation, unless a stripe is cut off. Such a stripe recreates its lost key before its fence, and
+     * only the fence shows the loss then.
+     */
     private void reserveAnew() {
         if (streams.get().view().stream().noneMatch(KeeperStream::isCutOff)) {
             ids.reserveAnew();
@@ -73,7 +80,7 @@ final class Retelling {
                 .toList();
     }
 
-    /** A stream that fails doesn't keep the others out. */
+    /** Registers streams in batches. One that fails doesn't stop the others. */
     private Future<Void> register(List<KeeperStream> all) {
         Future<?> done = Future.succeededFuture();
         for (int from = 0; from < all.size(); from += AT_ONCE) {
@@ -86,7 +93,10 @@ final class Retelling {
         return done.mapEmpty();
     }
 
-    /** The registry must not name a stream that is deleted, or one without its keys. */
+    /**
+     * Registers a stream while it is open and unchanged, because the registry must not list a deleted stream, or one
+     * without its keys.
+     */
     private Future<Void> register(KeeperStream stream) {
         Supplier<Future<Void>> write = () -> liveLog.register(stream.id(), RecordText.description(stream.record()));
         return streams.get()

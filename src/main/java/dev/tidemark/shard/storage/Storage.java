@@ -44,7 +44,7 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The place of a shard's events after Redis, and of the records of its streams. The shard's state chooses one of four kinds, once:
+ * Stores a shard's events after Redis, and the records of its streams. The shard's state chooses one of four kinds, once:
  *
  * <pre>
  *  OnDisk      fold and archives                 a single server
@@ -53,10 +53,10 @@ import org.jspecify.annotations.Nullable;
  *  FromRedis   the ends alone                    an interim owner
  * </pre>
  *
- * The default methods are the answers of a storage that has no tier. Start and stop run on the shard's context, the rest on any thread.
+ * The default methods suit a storage that has no tier. Start and stop run on the shard's context, the rest on any thread.
  */
 public interface Storage extends LastOwner {
-    /** The parts of a shard that are made before its storage. */
+    /** The parts of a shard that are created before its storage. */
     record Ground(
             Machine machine,
             ShardOptions options,
@@ -82,7 +82,7 @@ public interface Storage extends LastOwner {
         }
     }
 
-    // ---- the ports of the parts that are made later
+    // ---- the ports of the parts that are created later
 
     ArchivedState archived();
 
@@ -92,7 +92,7 @@ public interface Storage extends LastOwner {
 
     Folds folds();
 
-    /** The marks up to which events may be trimmed and pruned. */
+    /** The positions up to which events may be trimmed and pruned. */
     default TierRules rules() {
         return TierRules.NONE;
     }
@@ -103,37 +103,47 @@ public interface Storage extends LastOwner {
     /** All archived events of a stream, wherever they are. */
     ArchiveReader reader(LiveStream stream);
 
-    /** The workers for reads that need another machine, given those for this disk. */
+    /** The workers for reads that need another machine. {@code near} has the workers for reads from this disk. */
     Workers farWorkers(Workers near);
 
     // ---- start
 
-    /** Adds the stored streams to the directory. These parts need the storage, and so are the only ones that it gets late. */
+    /**
+     * Adds the stored streams to the directory. The three arguments need the storage themselves, so they can't be
+     * passed to its constructor.
+     */
     void attach(Catalog catalog, StreamDirectory streams, RetentionVerticle retention);
 
-    /** @param deployed takes the id of each verticle that has started */
+    /**
+     * Deploys the storage's verticles.
+     *
+     * @param deployed gets the id of each verticle that has started
+     */
     Future<Void> deploy(Consumer<String> deployed);
 
-    /** Looks at the tier before clients come, so that reads of old events find it. Fails if the shard can't run as the tier is. */
+    /**
+     * Lists the tier before clients are served, so that reads of old events find it. Fails if the shard can't run with
+     * the tier in this state.
+     */
     default Future<?> firstLook() {
         return Future.succeededFuture();
     }
 
-    /** Lets young streams become idle, and gives the end of that. */
+    /** Starts the job that lets young streams become idle. Running the result stops it. */
     Runnable beginRest(LifeRound lives, EventLoop loop);
 
-    /** Begins the work that no client asks for. */
+    /** Starts the background work. */
     void beginWork(Audits audits);
 
-    // ---- for those who wait until events would outlive a loss of Redis
+    // ---- waiting until events would survive a loss of Redis
 
     /** Completes when a stream's events up to a position count as archived, and the watermark shows that. */
     Future<Void> keep(LiveStream stream, Position through);
 
-    /** The same up to the frontier. Returns a watermark that no later answer falls below. */
+    /** Like {@link #keep}, up to the frontier. Returns a watermark that no later response falls below. */
     Future<Position> keepAll(LiveStream stream);
 
-    /** The same for a client that asks for a fold. */
+    /** Like {@link #keepAll}, for a client that asks for a fold. */
     default Future<Position> foldNow(LiveStream stream) {
         return keepAll(stream);
     }
@@ -148,12 +158,12 @@ public interface Storage extends LastOwner {
         return Future.succeededFuture(true);
     }
 
-    /** Null for an interim owner, which erases nothing. */
+    /** The locations from which erased events must be swept. Null for an interim owner, which erases nothing. */
     default @Nullable Places newPlaces() {
         return null;
     }
 
-    // ---- figures
+    // ---- metrics
 
     FoldFigures foldFigures();
 
@@ -176,9 +186,9 @@ public interface Storage extends LastOwner {
         return Future.failedFuture(BeyondRedis.needsTier(stream.name()));
     }
 
-    // ---- a stop after which another owner goes on; HandOver.Ports describes the steps
+    // ---- a stop after which another owner continues; HandOver.Ports describes the steps
 
-    /** Sees to it that the next owner finds the records of all streams, unless an upload does that. */
+    /** Makes sure that the next owner finds the records of all streams, unless an upload does that. */
     default Future<Void> beforeHandOver() {
         return Future.succeededFuture();
     }
@@ -207,14 +217,14 @@ public interface Storage extends LastOwner {
 
     default void endUploads() {}
 
-    // ---- a stop after which nobody goes on
+    // ---- a stop without a next owner
 
-    /** Waits for appends under way, folds every stream that was used, and copies the rest to the tier. */
+    /** Waits for the appends in progress, folds every stream that was used, and copies the rest to the tier. */
     Future<?> foldRest(long timeoutMs);
 
     /**
-     * Closes the archives, once keepers and folds have ended. If {@link #foldRest} has left nothing, writes down that the shard stopped in
-     * order: on its disk, and in the tier, so that a start from there announces no loss.
+     * Closes the archives, once keepers and folds have ended. If {@link #foldRest} has left nothing, records a clean
+     * stop: on disk, and in the tier, so that a start from there reports no loss.
      */
     Future<?> close();
 }

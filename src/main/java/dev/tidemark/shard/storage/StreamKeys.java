@@ -11,18 +11,18 @@ import io.vertx.core.Future;
 import java.util.function.Function;
 
 /**
- * Makes and removes the keys of young streams in Redis.
+ * Creates and removes the keys of young streams in Redis.
  *
- * @param beforeRest comes before a stream leaves the registry
- * @param left tells what an idle stream leaves in Redis
+ * @param beforeRest called before a stream leaves the registry
+ * @param left decides what an idle stream leaves in Redis
  */
 record StreamKeys(LiveLog liveLog, Function<KeeperStream, Future<Void>> beforeRest, Function<KeeperStream, Left> left)
         implements IdleStreams.Keys {
     enum Left {
         NOTHING,
-        /** Its empty live log and its seam, which programs may read. */
+        /** The stream's empty live log and its seam stay, because other programs may read them. */
         KEYS,
-        /** Its entries too. */
+        /** The keys stay with their entries. */
         ENTRIES
     }
 

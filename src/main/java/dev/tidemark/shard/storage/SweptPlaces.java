@@ -22,7 +22,7 @@ import java.util.function.Function;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
-/** Sweeps the files of a shard, and their copies in the tier. */
+/** Removes erased events from a shard's files, and from their copies in the tier. */
 final class SweptPlaces implements Places {
     private static final long LOOK_MS = 500;
     private static final long WAIT_MS_MIN = 60_000;
@@ -31,9 +31,9 @@ final class SweptPlaces implements Places {
     private final SharedQueue queue;
     private final Storage.Ground ground;
     private final @Nullable Scrubbing scrubbing;
-    /** One folder at a time, because each copy needs room. */
+    /** Sweeps one folder at a time, because each rewritten file needs space. */
     private final Turns<Boolean> folders;
-    /** One stream's segments at a time, so that uploads have their turns in between. */
+    /** Sweeps one stream's segments at a time, so that uploads can run in between. */
     private final Turns<Boolean> segments;
 
     SweptPlaces(Storage storage, Storage.Ground ground, StreamStore store, @Nullable Scrubbing scrubbing) {
@@ -62,7 +62,7 @@ final class SweptPlaces implements Places {
         return inTier(tier -> tier.uploadRecord(stream));
     }
 
-    /** An upload comes first only if trims wait for the tier, and if the tier responds. */
+    /** Folds, so that Redis is trimmed. Uploads first if trims wait for the tier, and the tier responds. */
     @Override
     public Future<?> trim(LiveStream stream) {
         boolean uploads = storage.tier()
@@ -140,7 +140,7 @@ final class SweptPlaces implements Places {
                 afterPruning(stream, erasure, () -> segments.run(true, () -> tier.sweep(stream, erasure))));
     }
 
-    /** Whole files go first, so that neither they nor their segments are rewritten. */
+    /** Prunes wholly erased files before a sweep, so that neither they nor their segments are rewritten. */
     private Future<?> afterPruning(LiveStream stream, Erasure erasure, Supplier<Future<?>> sweep) {
         if (!store.hasFolder(stream.id())) {
             return Future.succeededFuture();

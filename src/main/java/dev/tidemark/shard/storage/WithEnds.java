@@ -26,11 +26,12 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The storage of a cluster's owner. Its disk goes with its node, so each record is in Redis first, and an event is kept once the tier has it.
- * Redis also gets the end of each archive, from which an interim owner can serve.
+ * The storage of a cluster's owner. The next owner won't see this disk, so each record is written to Redis first, and
+ * an event counts as durable only once the tier has it. Redis also gets the end of each archive, from which an interim
+ * owner can serve.
  */
 public final class WithEnds extends WithTier {
-    /** Longest wait for Redis to confirm the end of the voucher. */
+    /** Longest wait for Redis to confirm that the voucher is withdrawn. */
     private static final long CONFIRM_MS = 3_000;
 
     private final RedisRecords records;
@@ -82,7 +83,7 @@ public final class WithEnds extends WithTier {
         ends.copied(stream);
     }
 
-    /** An interim owner loads the groups from Redis. */
+    /** A journal keeps its entries, because an interim owner loads the groups from Redis. */
     @Override
     StreamKeys.Left leftInRedis(KeeperStream stream) {
         return stream.name().isJournal() ? StreamKeys.Left.ENTRIES : super.leftInRedis(stream);
@@ -119,7 +120,7 @@ public final class WithEnds extends WithTier {
                 .compose(removed -> tier.bury(record.id()));
     }
 
-    /** Redis keeps the tombstone that counts. */
+    /** Removes the tombstone on disk at once, because Redis keeps the authoritative one. */
     @Override
     void settleTombstone(StreamId stream, int stripes) {
         holds.forget(stream);
@@ -134,8 +135,9 @@ public final class WithEnds extends WithTier {
     // ---- start
 
     /**
-     * Waits for the tier, because there is no watermark to show before that. Then the next owner can also tell an empty tier from one whose
-     * disk isn't mounted. The node has tried the store for all its shards.
+     * Waits for the tier, because no watermark can be shown before that. After the first upload, the next owner can
+     * also distinguish an empty tier from one whose disk isn't mounted. The store isn't tested here, because the node
+     * has done that for all its shards.
      */
     @Override
     public Future<?> firstLook() {
@@ -197,7 +199,8 @@ public final class WithEnds extends WithTier {
     public Future<?> save(long timeoutMs) {
         return foldRest(timeoutMs)
                 .andThen(folded -> nameWindows())
-                // An interim owner takes events before its claim has ended the mark. So none may follow a mark.
+                // No interim owner may follow the marker of a clean stop: it would accept events before its claim
+                // invalidates the marker.
                 .compose(folded -> stopsInOrder && stop.hasCopied()
                         ? ends.withdraw().timeout(CONFIRM_MS, TimeUnit.MILLISECONDS)
                         : Future.<Void>succeededFuture())

@@ -37,16 +37,21 @@ import java.util.Set;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.jspecify.annotations.Nullable;
 
-/** The storage of a single server that copies its archives to a tier. The disk still counts, so the tier may be unreachable. */
+/**
+ * The storage of a single server that copies its archives to a tier. The disk stays authoritative, so the tier may be
+ * unreachable.
+ */
 public class WithTier extends OnDisk {
-    /** Longest wait of a start for the first look at the tier. */
+    /** Longest wait of a start for its first listing of the tier. */
     public static final long FIRST_LOOK_MS = 5_000;
 
     final TierSync tier;
     final TierStop stop;
     private final TierRules rules;
 
-    /** Only a journal's record can need a format above {@code StoredFormat.STREAMS}. */
+    /**
+     * The newest format of the journals' records. No other record can need a format above {@code StoredFormat.STREAMS}.
+     */
     private final AtomicInteger recordsFormat = new AtomicInteger(1);
 
     /** Null until the streams are attached. */
@@ -78,7 +83,7 @@ public class WithTier extends OnDisk {
 
     // ---- the rules that a cluster changes
 
-    /** Follows an upload that trims wait for. */
+    /** Called after an upload that trims wait for. */
     void uploaded(KeeperStream stream) {
         mayTrim(stream);
     }
@@ -108,7 +113,10 @@ public class WithTier extends OnDisk {
         }
     }
 
-    /** An upload of the shared queue may come before the news of a fold, so the copy is checked after the stream is noted. */
+    /**
+     * Remembers a young stream until the shared queue's upload covers it. The upload may end before its fold is
+     * reported, so the copy is checked after the stream is added.
+     */
     private void awaitCopy(KeeperStream stream) {
         if (young.queue().catalog().has(stream.id())) {
             synchronized (uncopied) {
@@ -178,7 +186,7 @@ public class WithTier extends OnDisk {
         return tier.over(folder, stream, SafeMark.NOT_NEEDED);
     }
 
-    /** The tombstone stays until the tier is rid of the stream, so that the next start can finish that. */
+    /** Keeps the tombstone until the stream is removed from the tier, so that the next start can finish that. */
     @Override
     void settleTombstone(StreamId stream, int stripes) {
         tier.purgeLater(stream, stripes);
@@ -199,7 +207,7 @@ public class WithTier extends OnDisk {
         return Optional.of(tier);
     }
 
-    /** If the tier doesn't answer soon, clients are let in all the same. */
+    /** Waits for the tier only briefly; clients are served even if it doesn't respond. */
     @Override
     public Future<?> firstLook() {
         tier.tryStoreWithBeats();
@@ -221,7 +229,8 @@ public class WithTier extends OnDisk {
     @Override
     Future<Boolean> foldLast(LastFold last, long timeoutMs) {
         Future<Boolean> folded = last.ofAllStreams(timeoutMs);
-        // A move, rest or compaction under way still writes, and the stop leaves its mark only if the tier has that.
+        // Wait for moves, idling and compactions in progress: they still write, and the marker of a clean stop needs
+        // that in the tier.
         Future<?> written = folded.transform(ended -> ground.work().ended());
         return stop.copyRest(written, timeoutMs).transform(copied -> folded);
     }

@@ -42,16 +42,25 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** The shared queue in a running shard: the rest of its streams, its upkeep, and its copy in the tier. Any thread. */
+/**
+ * Runs the shared queue in a shard: lets its streams become idle, schedules its upkeep, and offers it to the tier. Any
+ * thread.
+ */
 final class YoungQueue {
     private static final Logger LOG = LoggerFactory.getLogger(YoungQueue.class);
     private static final StreamSettings QUEUE = StreamSettings.DEFAULT.with(SharedFiles.SETTINGS);
     private static final long BEAT_MS = 500;
-    /** The pause in which folds gather for one force, and the part of {@code fold_max_lag} that it may take. */
+    /**
+     * Longest pause in which folds gather for one fsync. The pause is also at most {@code fold_max_lag} divided by
+     * {@link #ROUND_PART}.
+     */
     private static final long ROUND_MS_MAX = 1_000;
 
     private static final int ROUND_PART = 10;
-    /** Few, because the streams of a fleet fill together, and folds must go on. */
+    /**
+     * Most concurrent moves of streams to their folders. Few, because the streams of a fleet fill at the same time, and
+     * folds must continue.
+     */
     private static final int MOVES_AT_ONCE = 2;
 
     private final Storage.Ground ground;
@@ -64,7 +73,7 @@ final class YoungQueue {
     private volatile @Nullable IdleStreams idle;
     private volatile @Nullable IdleRound round;
     private volatile boolean isRegistered;
-    /** The things that begin with the queue, which a small server never gets. On the shard's context. */
+    /** Jobs that start once the queue exists; a small server never gets one. On the shard's context. */
     private final List<Runnable> withQueue = new ArrayList<>();
 
     YoungQueue(Storage.Ground ground) {
@@ -85,7 +94,7 @@ final class YoungQueue {
         return queueId != null;
     }
 
-    /** True once Redis names the queue. From then on, the next start notices if Redis loses its registry. */
+    /** True once the queue is in Redis's registry. From then on, the next start notices if Redis loses its registry. */
     boolean isRegistered() {
         return isRegistered;
     }
@@ -104,7 +113,10 @@ final class YoungQueue {
 
     // ---- start
 
-    /** Adds the young streams to a directory. Those that the previous process may have had open are awake, so that their rest is folded. */
+    /**
+     * Adds the young streams to a directory. Those that the previous process may have had open are woken, so that their
+     * remaining events are folded.
+     */
     void addTo(StreamDirectory directory, StreamKeys keys, QueueHost host) {
         if (!isPossible()) {
             return;
@@ -127,7 +139,7 @@ final class YoungQueue {
         queue.host(host);
     }
 
-    /** Only streams that are awake have metrics. */
+    /** Wakes the streams of a measured prefix, because only streams that are awake have metrics. */
     private void wakeAll(String prefix) {
         for (StreamRecord stream : queue.catalog().streamsWith(prefix)) {
             if (!stream.id().name().isJournal() && !restsEarly(stream.id())) {
@@ -141,7 +153,7 @@ final class YoungQueue {
         return !queue.options().isAuto() && !queue.catalog().hasFolder(stream);
     }
 
-    /** Lets streams become idle, and gives the end of that. */
+    /** Starts the job that lets streams become idle. Running the result stops it. */
     Runnable beginRest(StreamDirectory streams, IdleRound.Archives archives, LifeRound lives, EventLoop loop) {
         if (!isPossible()) {
             return () -> {};
@@ -176,7 +188,11 @@ final class YoungQueue {
 
     // ---- upkeep
 
-    /** @param prunable nothing above this mark leaves the queue */
+    /**
+     * Starts the queue's periodic jobs, now or once the queue exists.
+     *
+     * @param prunable nothing above this position leaves the queue
+     */
     void beginUpkeep(StreamDirectory streams, StreamStore store, RetentionVerticle retention, SafeMark prunable) {
         if (!isPossible()) {
             return;
@@ -193,7 +209,10 @@ final class YoungQueue {
                 .start();
     }
 
-    /** Lets the streams that were created just before the queue enter it with their first fold, which then makes no files. */
+    /**
+     * Registers the streams that were created just before the queue. They then enter it with their first fold, which
+     * creates no files.
+     */
     private void registerNew(StreamDirectory streams) {
         for (KeeperStream stream : streams.view()) {
             if (stream.createdHere() && !queue.catalog().has(stream.id())) {
@@ -239,7 +258,10 @@ final class YoungQueue {
                 () -> work.awaited(ground.vertx().executeBlocking(looking, false)));
     }
 
-    /** Moves one stream after the other. After a failure, the next fold of that stream asks again. */
+    /**
+     * Moves the due streams to their folders, one after the other. After a failure, that stream's next fold requests
+     * the move again.
+     */
     private void moveNext(StreamDirectory streams, StreamStore store, Promise<Void> done) {
         StreamId next = ground.work().isStopping() ? null : queue.moves().takeDue();
         if (next == null) {
@@ -259,8 +281,8 @@ final class YoungQueue {
     }
 
     /**
-     * Names the queue in Redis, once in a process. A start that misses this entry knows that Redis has lost data. So it waits for the
-     * reservation, which passes the doubts of this start on.
+     * Adds the queue to Redis's registry, once in a process. A start that misses this entry knows that Redis has lost
+     * data. So the entry is written only after the reservation, which has stored any loss that this start suspects.
      */
     private Future<?> register() {
         StreamRecord own = found.young().own().get(0);
@@ -296,7 +318,7 @@ final class YoungQueue {
         }
     }
 
-    /** Looks for missing files of the queue, and removes damaged ones that a compaction has outdated. */
+    /** Checks for missing files of the queue, and removes damaged ones that a compaction has outdated. */
     private void look() throws IOException {
         for (StreamRecord own : found.young().own()) {
             if (!queue.inTier().cut().equals(Position.ZERO)) {

@@ -11,15 +11,18 @@ import java.util.Set;
 import java.util.TreeSet;
 
 /**
- * The streams of which the tier lacks something, and which of them are due. A stream is due when much was folded since its last segment, or
- * when something has been waiting for {@code tier.max_lag}. Uploads for age are limited, oldest first: with many slow streams the lag grows,
- * not the bill. On the thread of {@link TierUpload}.
+ * Decides which streams are uploaded next, among those whose copy lags. A stream is due when many bytes were folded
+ * since its last segment, or when events have waited for {@code tier.max_lag}. Uploads for that second reason are
+ * rate-limited, oldest first: with many slow streams the lag grows, not the bill. On the thread of {@link TierUpload}.
  */
 final class DueUploads {
-    /** Time after a {@link #pause} without uploads for age. The next owner of a shard would have to copy those streams again. */
+    /**
+     * Time after a {@link #pause} in which no stream is uploaded for its age. The next owner of a shard would have to
+     * copy those streams again.
+     */
     private static final long PAUSE_NS = 3_000_000_000L;
 
-    /** A stream's place in the line. */
+    /** A stream's entry in the queue of lagging streams. */
     record Waiting(long sinceNs, long number, StreamUpload stream) {}
 
     private final Clock clock;
@@ -45,7 +48,7 @@ final class DueUploads {
                 Comparator.comparingLong((Waiting one) -> one.sinceNs - startNs).thenComparingLong(Waiting::number));
     }
 
-    /** Takes a change of {@link StreamUpload#behindSinceNs}. */
+    /** Updates a stream's entry after a change of {@link StreamUpload#behindSinceNs}. */
     void note(StreamUpload stream) {
         Waiting before = stream.waiting;
         if (before != null && before.sinceNs != stream.behindSinceNs) {

@@ -6,19 +6,22 @@ import dev.tidemark.tier.TierOwner;
 import java.io.IOException;
 
 /**
- * Decides when a server looks whether the tier is still its own. A look is a listing, which costs as much as an upload.
+ * Decides when a server checks that it still owns the tier. A check is a listing, which costs as much as an upload.
  *
  * <ul>
- *   <li>Safety rests on the look <b>after</b> uploads, {@link #now}: a segment counts only once a look has begun after its upload ended.
- *       One look serves any number of segments.
- *   <li>The look <b>before</b> a change, {@link #unlessRecent}, keeps a replaced server from littering. A process can be paused behind any
- *       look, so one of the last moments is as good as a new one.
+ *   <li>Safety rests on the check <b>after</b> uploads, {@link #now}: a segment counts only once a check has begun after
+ *       its upload ended. One check serves any number of segments.
+ *   <li>The check <b>before</b> a change, {@link #unlessRecent}, keeps a replaced server from storing needless objects.
+ *       A process can be paused after any check, so a recent one is as good as a new one.
  * </ul>
  *
  * Calls block; any thread.
  */
 final class OwnerLook {
-    /** Longer than the pause between two beats, and shorter than the distance that a successor keeps from our ids. */
+    /**
+     * Time for which a check counts as recent. Longer than the pause between two rounds of uploads, and shorter than
+     * the distance that a successor keeps from this owner's ids.
+     */
     private static final long RECENT_NS = 2_000_000_000L;
 
     private static final long SELDOM_NS = 60_000_000_000L;
@@ -29,7 +32,7 @@ final class OwnerLook {
     private final JobLock looking = new JobLock();
 
     // Guarded by `looking`.
-    /** True if the last look found our claim, and may be relied on. */
+    /** True if the last check found this server's claim, and may be relied on. */
     private boolean good;
 
     private long lookedNs;
@@ -39,7 +42,11 @@ final class OwnerLook {
         this.clock = clock;
     }
 
-    /** @throws IOException if another server has taken the tier over, or if the store fails */
+    /**
+     * Checks the ownership now.
+     *
+     * @throws IOException if another server has taken the tier over, or if the store fails
+     */
     void now() throws IOException {
         looking.lock();
         try {
@@ -56,7 +63,7 @@ final class OwnerLook {
         unlessWithin(RECENT_NS);
     }
 
-    /** Looks once in a while, so that a server without load learns of a successor too. */
+    /** Checks once a minute, so that a server without load learns of a successor too. */
     void nowAndThen() throws IOException {
         unlessWithin(SELDOM_NS);
     }

@@ -13,7 +13,10 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Supplier;
 
-/** Gives a stored segment in format 1, piece by piece, the last one empty. Blocks; one thread at a time. */
+/**
+ * Converts a stored segment to format 1. Each call returns the next bytes, and an empty array at the end. Blocks; one
+ * thread at a time.
+ */
 final class PlainSegment implements Supplier<byte[]> {
     private static final int BLOCK_BYTES = 256 << 10;
 

@@ -19,9 +19,10 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Applies a stream's limits to its segments, by the rule of the local disk: the events of a roll file go together, oldest first, and those of
- * the newest file stay. No event goes while the local disk has it. The local files alone can't decide, because a server that has started
- * from the tier has only the newest events. One for each stream; one thread at a time.
+ * Applies a stream's retention limits to its segments, by the same rule as on the local disk: the events of a roll file
+ * are removed together, oldest first, and those of the newest file stay. No event is removed while the local disk has
+ * it. The local files alone can't decide, because a server that has started from the tier has only the newest events.
+ * One for each stream; one thread at a time.
  */
 final class SegmentRetention {
     /** The result of {@link #expired} if {@link #readFoot} must come first. */
@@ -30,7 +31,7 @@ final class SegmentRetention {
     private final ObjectStore store;
     private final Clock clock;
 
-    /** For an adopted stream, whose ids don't tell: the roll file in which each segment's last block begins. */
+    /** The roll file in which each segment's last block begins. Only for an adopted stream, whose ids aren't times. */
     private final Map<SegmentChain.Part, Integer> feet = new HashMap<>();
 
     private SegmentChain.@Nullable Part unread;
@@ -41,12 +42,12 @@ final class SegmentRetention {
     }
 
     /**
-     * Number of the oldest segments that go. Those that a start needs stay. Doesn't block.
+     * Number of the oldest segments that are to be removed. Those that a start needs stay. Doesn't block.
      *
      * @param localBegin everything up to here is gone from the local disk
      */
     int expired(TierUpload.Source stream, SegmentChain segments, Position localBegin) {
-        // Journals and the shared queue have no limits. Their cut tells what is outdated.
+        // Journals and the shared queue have no limits. Their cut shows which segments are outdated.
         boolean isHidden = stream.id().name().isHidden();
         if (!isHidden
                 && !stream.settings().prunesArchive()
@@ -72,7 +73,11 @@ final class SegmentRetention {
         return unread == null ? gone : UNDECIDED;
     }
 
-    /** @param free most segments that may go */
+    /**
+     * Number of the oldest segments that exceed the stream's limits.
+     *
+     * @param free most segments that may be removed
+     */
     private int overLimits(TierUpload.Source stream, SegmentChain segments, int free) {
         StreamSettings settings = stream.settings();
         FileRule rule = new FileRule(settings.roll(), stream.id().generation());
@@ -117,7 +122,7 @@ final class SegmentRetention {
         return FileRule.NONE;
     }
 
-    /** Reads the foot that {@link #expired} has lacked. Blocks. */
+    /** Reads the segment's foot for which {@link #expired} has returned {@link #UNDECIDED}. Blocks. */
     void readFoot(SegmentChain segments) throws IOException {
         SegmentChain.Part part = Objects.requireNonNull(unread);
         feet.keySet().retainAll(Set.copyOf(segments.parts()));

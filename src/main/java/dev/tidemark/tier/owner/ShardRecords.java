@@ -14,8 +14,9 @@ import java.util.Map;
 import java.util.function.Predicate;
 
 /**
- * Decides between Redis's records of a shard's streams and those of the tier. Redis hears of each change first, but may come back from an
- * older copy, and then names deleted streams again. So each deleted stream leaves one of the {@link Tombstones}. One thread.
+ * Reconciles the records of a shard's streams in Redis with those in the tier. Redis gets each change first, but may
+ * come back from an older copy, and then lists deleted streams again. So each deleted stream leaves one of the {@link
+ * Tombstones}. One thread.
  */
 public final class ShardRecords {
     private final Map<StreamId, StreamRecord> known;
@@ -66,7 +67,7 @@ public final class ShardRecords {
         return rest;
     }
 
-    /** Keeps the settings, because the removal from Redis needs the number of stripes. */
+    /** A record's tombstone. It keeps the settings, because the removal from Redis needs the number of stripes. */
     private static StreamRecord tombstone(StreamRecord record) {
         return record.tombstone();
     }

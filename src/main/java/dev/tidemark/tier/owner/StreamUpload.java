@@ -13,8 +13,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The progress of one stream's copy, and the steps that move it. {@link TierUpload} owns it, and lends it to another thread for a step that
- * blocks. Those steps throw unchecked exceptions if the stream was just deleted, or if its files can't be read.
+ * The progress of one stream's copy in the tier, and the steps that advance it. {@link TierUpload} owns this object,
+ * and lends it to another thread for a step that blocks. Those steps throw unchecked exceptions if the stream was just
+ * deleted, or if its files can't be read.
  */
 final class StreamUpload {
     private static final Logger LOG = LoggerFactory.getLogger(StreamUpload.class);
@@ -28,16 +29,16 @@ final class StreamUpload {
     private final ObjLongConsumer<StreamId> pruned;
 
     Source source;
-    /** True if the local archive was opened, so that its W is known. */
+    /** True if the local archive was opened, so that its watermark is known. */
     boolean known;
-    /** Time since when the tier lacks something; 0 if it has everything. */
+    /** Monotonic time since when the tier lacks events of the stream; 0 if it has them all. */
     long behindSinceNs;
 
-    /** Its place among the {@link DueUploads}; null if it has none. */
+    /** The stream's entry among the {@link DueUploads}; null if it has none. */
     DueUploads.@Nullable Waiting waiting;
     /** True if the last turn ended before everything was copied. */
     boolean goesOn;
-    /** Number of steps in a row that have failed. Such streams go last. */
+    /** Number of consecutive steps that have failed. Failing streams are uploaded last. */
     int failed;
     /** True if the stored record may be older than the settings, because an earlier server had no time to store it. */
     boolean uncompared;
@@ -45,13 +46,13 @@ final class StreamUpload {
     @Nullable
     Unconfirmed stored;
 
-    /** Settings at the last look at the stream's record; null before that. */
+    /** The stream's settings when its record was last checked; null before that. */
     private @Nullable StreamSettings recorded;
 
     private long recordedRevision;
     /** Bytes of the local files when the last segment was stored. */
     private long bytesThen;
-    /** W when the present turn began. */
+    /** The watermark when the present turn began. */
     private Position turnEnd = Position.ZERO;
 
     StreamUpload(Source source, TierObjects objects, boolean filesLeave, ObjLongConsumer<StreamId> pruned) {
@@ -94,7 +95,7 @@ final class StreamUpload {
         }
     }
 
-    /** Notes whether the copy is behind, and brings S up to date. True if that has moved S. */
+    /** Records whether the copy lags, and updates the safe mark. True if the safe mark has moved. */
     boolean compare(long nowNs) {
         try {
             ArchiveReader archive = archive();
@@ -125,7 +126,7 @@ final class StreamUpload {
         return goesOn || newBytes() >= BYTES_DUE || source.awaited().isAfter(objects.through(id()));
     }
 
-    /** Notes that the segment of {@link #storeSegment}, which began at {@code beganNs}, counts now. */
+    /** Records that the segment of {@link #storeSegment}, which began at {@code beganNs}, is confirmed. */
     void confirmed(long beganNs) {
         goesOn = stored != null && turnEnd.isAfter(objects.through(id()));
         stored = null;
@@ -170,7 +171,11 @@ final class StreamUpload {
         uncompared = false;
     }
 
-    /** @param awaited true if a client waits for the segment */
+    /**
+     * Stores the stream's next segment.
+     *
+     * @param awaited true if a client waits for the segment
+     */
     void storeSegment(boolean turnBegins, boolean awaited) throws IOException {
         ArchiveReader archive = archive();
         long bytes = archive.bytes();

@@ -22,18 +22,18 @@ import java.util.function.Supplier;
  * more.
  */
 public final class Tier {
-    /** Greatest size of the packed blocks that are kept for readers. */
+    /** Most bytes of packed blocks that are cached for readers. */
     private static final long CACHE_BYTES_MAX = 64 << 20;
-    /** The part of the heap that they may take. */
+    /** The cache takes at most the heap divided by this. */
     private static final int CACHE_HEAP_SHARE = 16;
 
     private final TierIndex index = new TierIndex();
     private final TierObjects objects;
     private final SegmentCache cache;
     private final TierOwner owner;
-    /** True if readers see no watermark above S, because the next owner has only the tier. */
+    /** True if readers see no watermark above the safe mark, because the next owner has only the tier. */
     private final boolean showsOnlyCopied;
-    /** Name of the file in the data directory that tells that only the tier has older events. */
+    /** Name of the marker file in the data directory which shows that only the tier has older events. */
     public static final String NEEDED = "needs-tier";
 
     public final TierUpload upload;
@@ -44,7 +44,7 @@ public final class Tier {
      * The rules for uploads.
      *
      * @param maxLagMs greatest age of an archived event that the tier lacks
-     * @param uploadsPerMinute bound for uploads made for age
+     * @param uploadsPerMinute limit of the uploads that are due only by {@code maxLagMs}
      * @param filesLeave true if old local files leave the disk once the tier has them
      */
     public record Pace(long maxLagMs, int uploadsPerMinute, boolean filesLeave) {}
@@ -52,8 +52,8 @@ public final class Tier {
     /**
      * @param data the data directory
      * @param servers most servers that share the heap
-     * @param sources gives the streams of this server
-     * @param moved is told of each stream whose safe mark has moved
+     * @param sources supplies the streams of this server
+     * @param moved gets each stream whose safe mark has moved
      */
     public Tier(
             ObjectStore store,
@@ -96,17 +96,20 @@ public final class Tier {
         return objects.newestUploaded;
     }
 
-    /** True if a shard's stream was deleted, as far as its {@link Tombstones} still tell. Blocks. */
+    /** True if a shard's stream was deleted, and one of the {@link Tombstones} still shows that. Blocks. */
     public boolean hasTombstone(StreamId stream) throws IOException {
         return objects.hasTombstone(stream);
     }
 
-    /** The safe mark S. */
+    /** The safe mark: the position up to which a stream is uploaded and confirmed. */
     public Position safe(StreamId stream) {
         return index.safeMark(stream);
     }
 
-    /** The mark up to which local files may leave: S, once readers can find their events in the tier. */
+    /**
+     * The position up to which local files may be removed: the safe mark, once readers can find their events in the
+     * tier.
+     */
     public Position readable(StreamId stream) {
         return index.of(stream).start() == null || owner.isClaimGone() ? Position.ZERO : safe(stream);
     }
@@ -120,7 +123,11 @@ public final class Tier {
         return over(local, stream, stripes, () -> safe(stream));
     }
 
-    /** @param copied gives the position up to which the tier has the stream, maybe in the shared queue */
+    /**
+     * A stream's archive with its older events from the tier, for a stream that may be young.
+     *
+     * @param copied returns the position up to which the tier has the stream, maybe in the shared queue
+     */
     public ArchiveReader over(ArchiveReader local, StreamId stream, int stripes, Supplier<Position> copied) {
         return new TieredArchive(
                 local,

@@ -17,11 +17,12 @@ import java.util.concurrent.atomic.AtomicInteger;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The objects that the tier no longer needs. A deletion that fails is tried again later, and holds up neither uploads nor other deletions.
- * Nothing here outlives the process, because a later owner finds the same objects needless. Calls block; one thread, unless noted.
+ * Deletes the objects that the tier no longer needs. A deletion that fails is retried later, and holds up neither
+ * uploads nor other deletions. The queue isn't stored, because a later owner finds the same objects needless. Calls
+ * block; one thread, unless noted.
  */
 final class TierDeletions {
-    /** Time for which a replaced segment stays, because somebody may be reading it. */
+    /** Time for which a replaced segment stays, because a read may still use it. */
     private static final long REPLACED_NS = 600_000_000_000L;
 
     /** Time after which deletions stop until the next turn, because uploads wait meanwhile. */
@@ -53,7 +54,7 @@ final class TierDeletions {
         this.figures = figures;
     }
 
-    /** Any thread. */
+    /** Queues an object for deletion. Any thread. */
     void soon(String name) {
         due.add(new Deletion(name, () -> {}));
     }
@@ -75,9 +76,10 @@ final class TierDeletions {
     }
 
     /**
-     * Deletes for a short time, in waves that grow while the store takes them. True if another turn has something to do at once.
+     * Deletes for a short time, in batches that grow while the store accepts them. True if more deletions are due at
+     * once.
      *
-     * @throws IOException if the tier may not be ours any more
+     * @throws IOException if another server may own the tier by now
      */
     boolean turn() throws IOException {
         long sinceNs = clock.monotonicNs();

@@ -10,10 +10,12 @@ import org.slf4j.LoggerFactory;
 public final class TierFigures {
     private static final Logger LOG = LoggerFactory.getLogger(TierFigures.class);
 
-    /** Time without an answer after which the tier counts as away. A bucket that is silent fails a call sooner. */
+    /**
+     * Time without a response after which the tier counts as unreachable. A call to a silent bucket times out sooner.
+     */
     private static final long SILENT_NS = 90_000_000_000L;
 
-    /** Further time for each byte of an upload: that of a line with 100 kbit/s. */
+    /** Further time for each byte of an upload, as on a connection with 100 kbit/s. */
     private static final long BYTE_NS = 80_000;
 
     /** Lag beyond {@code tier.max_lag} that is worth a warning. */
@@ -27,12 +29,12 @@ public final class TierFigures {
     private volatile String trouble = "";
     private volatile String deletionTrouble = "";
     private volatile boolean limited;
-    /** Bytes of the uploads under way. */
+    /** Bytes of the uploads in progress. */
     private final AtomicLong sending = new AtomicLong();
 
     private volatile int streamsBehind;
     private volatile long behindSinceNs;
-    /** Time of the last answer while something is asked; 0 if nothing is. */
+    /** Time of the last response while requests are pending; 0 if none are. */
     private volatile long askedNs;
 
     TierFigures(Clock clock, long maxLagMs) {
@@ -125,7 +127,7 @@ public final class TierFigures {
         return lagMs() > maxLagMs + LATE_MS;
     }
 
-    /** Anything that an operator must know, in words; empty if all is well. */
+    /** The warning for health; empty if all is well. */
     public String warning() {
         long lagMs = lagMs();
         String behind = streamsBehind + (streamsBehind == 1 ? " stream is" : " streams are") + " behind, by up to "

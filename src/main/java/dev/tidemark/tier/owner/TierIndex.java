@@ -14,7 +14,7 @@ final class TierIndex {
     /**
      * The copy of one stream.
      *
-     * @param start the beginning of the first segment; null as long as nobody needed it
+     * @param start the beginning of the first segment; null until it is needed
      */
     record Copied(SegmentChain segments, CopiedPages.@Nullable Start start) {
         static final Copied NOTHING = new Copied(SegmentChain.EMPTY, null);
@@ -25,12 +25,12 @@ final class TierIndex {
     }
 
     private final Map<StreamObjects, Copied> streams = new ConcurrentHashMap<>();
-    /** S of each stream. */
+    /** The safe mark of each stream. */
     private final Map<StreamId, Position> safe = new ConcurrentHashMap<>();
 
     private volatile boolean loaded;
 
-    /** False until the tier was listed for the first time. Before that, nobody knows what it has. */
+    /** False until the tier was listed for the first time. Its content is unknown before that. */
     boolean isLoaded() {
         return loaded;
     }
@@ -52,7 +52,7 @@ final class TierIndex {
         return safe.getOrDefault(stream, Position.ZERO);
     }
 
-    /** Sets S; true if that has moved it. */
+    /** Sets a stream's safe mark; true if it has moved. */
     boolean safe(StreamId stream, Position through) {
         return !through.equals(safe.put(stream, through));
     }

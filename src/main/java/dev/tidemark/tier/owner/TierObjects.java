@@ -46,24 +46,28 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The objects of the tier, as the server that owns it stores and removes them. The epoch of the {@link TierOwner} stands in their names, so
- * an old server that comes back overwrites nothing. A new segment counts only after a look at the owner ({@link OwnerLook}). Nothing is
- * removed before what replaces it is stored. Calls block. One thread at a time for each stream; the others only on the uploading thread.
+ * Stores and removes the tier's objects for the server that owns it. Their names contain the epoch of the {@link
+ * TierOwner}, so an old server that comes back overwrites nothing. A new segment counts only after a check of the
+ * ownership ({@link OwnerLook}). No object is removed before its replacement is stored. Calls block. A stream's methods
+ * run on one thread at a time, and all others on the uploading thread.
  */
 class TierObjects {
     private static final Logger LOG = LoggerFactory.getLogger(TierObjects.class);
-    /** A newest segment below this size is written again with what came since, so that there are few objects. */
+    /** A newest segment below this size is rewritten together with the new events, so that there are few objects. */
     private static final long SMALL_BYTES = 2 << 20;
-    /** The same while clients wait for uploads. These come many times a second, and each replaced segment stays for a while. */
+    /**
+     * The size that replaces {@link #SMALL_BYTES} while clients wait for uploads. These come many times a second, and
+     * each replaced segment stays for a while.
+     */
     private static final long SMALL_AWAITED_BYTES = 32 << 10;
-    /** The same for the shared queue, which may be uploaded at each beat. */
+    /** The size that replaces {@link #SMALL_BYTES} for the shared queue, which may be uploaded in each round. */
     private static final long SMALL_QUEUE_BYTES = 128 << 10;
 
     private final ObjectStore store;
     private final TierIndex index;
     private final TierOwner owner;
     private final TierFigures figures;
-    /** There if the data directory lacks events that only the tier has. */
+    /** The marker file that exists if the data directory lacks events that only the tier has. */
     private final Path needed;
 
     private final IntSupplier youngFormat;
@@ -84,10 +88,10 @@ class TierObjects {
     private final Map<StreamObjects, Foot> feet = new ConcurrentHashMap<>();
 
     /**
-     * The facts that decide whether a segment is written again, so that an upload needn't read them.
+     * The facts that decide whether a segment is rewritten, cached so that an upload needn't read them.
      *
      * @param lost number of events that the archive had recorded as lost at the segment's end
-     * @param full true if the segment can't take more events. Its packed size doesn't tell that.
+     * @param full true if the segment can't take more events. Its packed size doesn't show that
      */
     record Foot(Part part, long checkpointBytes, long lost, boolean full) {}
 
@@ -132,7 +136,7 @@ class TierObjects {
 
     // ---- owner and index
 
-    /** Lists the tier, the first time, and takes it over unless this data directory is outdated. */
+    /** Lists the tier and claims it, unless this data directory is outdated. Later calls do nothing. */
     void load() throws IOException {
         if (index.isLoaded()) {
             return;
@@ -182,7 +186,9 @@ class TierObjects {
         index.loaded(copied);
     }
 
-    /** Warns of the queues of other data directories, as after a restore. They may have streams that no other place has. */
+    /**
+     * Warns of the queues of other data directories, as after a restore. They may have the only copy of some streams.
+     */
     void tellOfOtherQueues(StreamId own) {
         queues.stream()
                 .filter(folder -> !folder.equals(StreamObjects.of(own).folder()))
@@ -205,8 +211,8 @@ class TierObjects {
     }
 
     /**
-     * Brings S up to date; true if that has moved it. If somebody has taken a segment out of the tier, those behind it don't count any more, so
-     * that everything from there on is stored again.
+     * Updates the safe mark; true if it has moved. If a segment is missing from the tier, the later ones don't count
+     * any more, so that everything from there on is uploaded again.
      */
     boolean moveSafeMark(StreamId stream, ArchiveReader archive) {
         StreamObjects objects = StreamObjects.of(stream);
@@ -285,7 +291,8 @@ class TierObjects {
         StreamObjects objects = StreamObjects.of(stream);
         SegmentChain segments = index.of(objects).segments();
         if (!segments.isEmpty() && hasExpiredBeyond(archive, segments.through())) {
-            // Retention went on while the tier was away. The copy can have no hole, so one segment replaces all.
+            // Retention has pruned events while the tier was unreachable. The copy can have no hole, so one segment
+            // replaces all.
             index.put(objects, new Copied(segments, null));
             Unconfirmed only = storeFrom(objects, settings, archive, begin, SegmentChain.EMPTY, Position.ZERO);
             if (only != null) {
@@ -295,7 +302,8 @@ class TierObjects {
         }
         if (!segments.isEmpty()
                 && (stream.generation().isAdopted()
-                        // A move brings the rest of a span together with the next one. The copy ends between them.
+                        // With long files, a move brings the rest of a span together with the next one. The copy ends
+                        // between them.
                         || archive.fileBounds().allowsLongFiles()
                         || expireTogether(segments.through(), archive.readableThrough(), settings))
                 && isWrittenAgain(objects, segments.last(), archive, awaited)) {
@@ -320,7 +328,10 @@ class TierObjects {
                 || spanEnd(one, settings, FileBounds.DAILY).equals(spanEnd(other, settings, FileBounds.DAILY));
     }
 
-    /** Segments end where long files do, so that both expire together. */
+    /**
+     * The end of the period whose events may share a segment. Segments end where long files do, so that both expire
+     * together.
+     */
     private static Position spanEnd(Position event, StreamSettings settings, FileBounds bounds) {
         if (bounds.allowsLongFiles()) {
             return bounds.spanEnd(event);
@@ -329,7 +340,10 @@ class TierObjects {
         return Position.before((event.ms() / spanMs + 1) * spanMs);
     }
 
-    /** Files that were lost don't count: the tier may have the only copy of their events. */
+    /**
+     * True if retention has removed local events that the tier lacks. Lost files don't count: the tier may have the
+     * only copy of their events.
+     */
     static boolean hasExpiredBeyond(ArchiveReader archive, Position copied) {
         return archive.removed().stream()
                 .anyMatch(gap -> gap.reason() == Gap.Reason.EXPIRED && gap.to().isAfter(copied));
@@ -343,8 +357,9 @@ class TierObjects {
     }
 
     /**
-     * True if the newest segment is small, or mostly a checkpoint, and the archive still has all its events. If files were lost since, the segment
-     * must stay as it is. Other losses count as well, which costs an object.
+     * True if the newest segment should be rewritten: it is small, or mostly a checkpoint, and the archive still has
+     * all its events. If files were lost since, the segment must stay as it is. Any other new loss prevents the rewrite
+     * too, which only costs an object.
      */
     private boolean isWrittenAgain(StreamObjects objects, Part newest, ArchiveReader archive, boolean awaited)
             throws IOException {
@@ -377,8 +392,8 @@ class TierObjects {
     }
 
     /**
-     * Stores what follows {@code after}. Null if that adds nothing to the segments, or lacks events of one that it would replace, or if files
-     * with its events have left the disk since the look that found {@code begin}.
+     * Stores a segment with the events after {@code after}. Returns null if it would add nothing, if it lacks events of
+     * a segment that it would replace, or if files with its events have left the disk since {@code begin} was read.
      */
     private @Nullable Unconfirmed storeFrom(
             StreamObjects objects,
@@ -434,7 +449,10 @@ class TierObjects {
         }
     }
 
-    /** Lets segments count, if the tier is still ours. Otherwise a successor may have listed the tier before they were there. */
+    /**
+     * Makes stored segments count, if this server still owns the tier. Otherwise a successor may have listed the tier
+     * before they were there.
+     */
     void confirm(List<Unconfirmed> stored) throws IOException {
         if (!stored.isEmpty()) {
             look.now();
@@ -475,7 +493,7 @@ class TierObjects {
                 && (!archive.removed().isEmpty() || (filesLeave && archive.bytes() > archive.newestFileBytes()));
     }
 
-    /** True if a stream has a copy, and nobody has read where that begins. */
+    /** True if a stream has a copy whose beginning hasn't been read yet. */
     boolean isStartUnknown(StreamId stream) {
         Copied copied = index.of(stream);
         return copied.start() == null && !copied.segments().isEmpty();
@@ -505,7 +523,7 @@ class TierObjects {
             Segment first = Segment.open(store, segments.first().object());
             start = CopiedPages.start(first.block(0));
         } catch (SegmentCodec.Damaged e) {
-            // Readers are told of the damage when they come to it.
+            // The damage is reported to readers when they reach it.
         }
         return start == null ? new CopiedPages.Start(after, 0, after.next()) : start;
     }
@@ -522,7 +540,7 @@ class TierObjects {
                 localBegin(source.archive().get()));
     }
 
-    /** Removes the segments that are {@link #expired}, and gives their bytes. */
+    /** Removes the segments that are {@link #expired}, and returns their bytes. */
     long prune(TierUpload.Source source, SegmentRetention retention) throws IOException {
         StreamId stream = source.id();
         int gone = expired(source, retention);
@@ -554,7 +572,10 @@ class TierObjects {
         return bytes;
     }
 
-    /** Segments that were replaced a short while ago have deleted streams too. */
+    /**
+     * Deletes all segments that end at or before {@code through}, including recently replaced ones. These may hold
+     * deleted streams too.
+     */
     private void deleteReplaced(StreamObjects objects, Position through) throws IOException {
         store.removeUnfinished(objects.folder());
         for (ObjectStore.Stored object : store.list(objects.folder())) {

@@ -25,7 +25,11 @@ final class TierRecords {
     /** Deleted streams whose objects wait for their deletion. */
     private final Set<StreamId> buried = ConcurrentHashMap.newKeySet();
 
-    /** @param digest digest of the content; null as long as nobody has read it */
+    /**
+     * A stream's newest record.
+     *
+     * @param digest digest of the content; null until that is read
+     */
     private record Newest(
             ObjectStore.Stored object, @Nullable UUID digest) {}
 
@@ -35,7 +39,7 @@ final class TierRecords {
         this.deletions = deletions;
     }
 
-    /** Notes a record of a listing, which comes in the order of the names. */
+    /** Adds a record from a listing. Records must come in the order of their names. */
     void listed(StreamObjects stream, ObjectStore.Stored record) {
         Newest older = newest.put(stream, new Newest(record, null));
         if (older != null) {
@@ -71,7 +75,7 @@ final class TierRecords {
         return name;
     }
 
-    /** Null if somebody has taken the record away since the listing. */
+    /** The digest of a record's content; null if the record was removed since the listing. */
     private @Nullable UUID digestOf(Newest record) throws IOException {
         ObjectStore.Stored object = record.object();
         try {
@@ -87,7 +91,8 @@ final class TierRecords {
     }
 
     /**
-     * Begins the removal of a deleted stream. Its record becomes a tombstone and goes last, so a start in between leaves the stream out.
+     * Begins the removal of a deleted stream. Its record becomes a tombstone and is deleted last, so a start in between
+     * leaves the stream out.
      *
      * @param lasting gets a tombstone that stays longer; null on a single server
      */

@@ -19,7 +19,10 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.stream.Stream;
 
-/** Gets erased payloads out of the tier. A segment's name tells for which erasures it has blanks. Calls block; on the uploading thread. */
+/**
+ * Removes erased payloads from the tier. A segment's name shows for which erasures it has blanks. Calls block; on the
+ * uploading thread.
+ */
 public final class TierSweep {
     private static final long CACHE_BYTES = 4 << 20;
     private final TierObjects objects;
@@ -37,7 +40,7 @@ public final class TierSweep {
                 .toList();
     }
 
-    /** Lets a copy with blanks take a segment's place. The original stays until {@link #deleteReplaced}. */
+    /** Replaces a segment by a copy with blanks. The original stays until {@link #deleteReplaced}. */
     public void replace(StreamId stream, SegmentChain.Part old, Erasure erasure) throws IOException {
         if (!index.of(stream).segments().parts().contains(old)) {
             return;
@@ -48,7 +51,7 @@ public final class TierSweep {
         try {
             blanked.compareWith(Segment.open(objects.store(), stored));
         } catch (SegmentCodec.Damaged | EOFException differs) {
-            // The next owner would prefer it to the original.
+            // Delete the bad copy, because the next owner would prefer it to the original.
             objects.look.now();
             objects.store().delete(stored.name());
             throw differs;
@@ -77,7 +80,10 @@ public final class TierSweep {
         }
     }
 
-    /** Deletes the segments that may have erased payloads, and whose events others have. Fails if any other is left. */
+    /**
+     * Deletes the segments that may have erased payloads, if other segments have their events. Fails if one with erased
+     * payloads must stay.
+     */
     public void deleteReplaced(StreamId stream, Erasure erasure) throws IOException {
         SegmentChain chain = index.of(stream).segments();
         String left = "";
@@ -111,7 +117,7 @@ public final class TierSweep {
         if (!index.isLoaded()) {
             throw new IOException("the tier wasn't reached yet");
         }
-        // An earlier owner may have died within an upload after our start.
+        // An earlier owner may have died during an upload, even after this owner's start.
         objects.store().removeUnfinished(StreamObjects.of(stream).folder());
         return objects.store().list(StreamObjects.of(stream).folder()).stream()
                 .flatMap(object -> Stream.ofNullable(StreamObjects.Range.of(object.name()))

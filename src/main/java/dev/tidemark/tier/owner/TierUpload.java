@@ -34,11 +34,15 @@ import org.slf4j.LoggerFactory;
 import org.slf4j.event.Level;
 
 /**
- * Copies the archives into the tier, behind the fold. A beat looks at the streams that may have changed, and uploads the {@link DueUploads}.
+ * Copies folded events from the archives to the tier. Each periodic round, a {@link #beat}, checks the streams that may
+ * have changed, and uploads the {@link DueUploads}. A stream's <i>turn</i> is a run of a few segments.
  *
- * <p>Streams are uploaded side by side, one segment each, and one look at the owner then confirms all these segments. A stream that fails
- * holds up no other, and is tried again later. Nothing that a failed upload left behind does harm: the next segment covers it. Calls block;
- * one thread, which owns everything here but the figures. It lends the {@link StreamUpload} of a stream to one other thread at a time.
+ * <p>Streams are uploaded in parallel, one segment each, and one check of the ownership then confirms all these
+ * segments. A stream that fails holds up no other, and is retried later. The remains of a failed upload do no harm,
+ * because the next segment covers them.
+ *
+ * <p>Calls block. One thread owns everything here but the metrics. It lends the {@link StreamUpload} of a stream to one
+ * other thread at a time.
  */
 public final class TierUpload {
     private static final Logger LOG = LoggerFactory.getLogger(TierUpload.class);
@@ -48,13 +52,13 @@ public final class TierUpload {
     /** Bytes of local files from which a stream's upload counts as large. */
     private static final long LARGE_BYTES = 1 << 20;
 
-    /** Most small segments that wait for one look at the owner. */
+    /** Most small segments that wait for one check of the ownership. */
     private static final int CONFIRMED_MAX = 512;
 
-    /** Records that are compared in one beat. */
+    /** Most records that are compared in one round. */
     private static final int BEAT_RECORDS = 128;
 
-    /** Failed streams after which a round gives up, because the store seems to be away. */
+    /** Number of failed streams after which a round gives up, because the store seems to be unreachable. */
     private static final int FAILURES_MAX = 16;
 
     private static final long RETRY_NS_MIN = 1_000_000_000L;
@@ -68,7 +72,7 @@ public final class TierUpload {
     private final boolean filesLeave;
     private final Map<StreamId, StreamUpload> streams = new HashMap<>();
 
-    /** Streams that the next beat looks at in any case, because their last step wasn't the last one or has failed. */
+    /** Streams that the next round checks in any case, because they have work left or their last step has failed. */
     private final Set<StreamUpload> again = new LinkedHashSet<>();
 
     /** See {@link StreamUpload#uncompared}. */
@@ -77,7 +81,7 @@ public final class TierUpload {
     /** Deleted streams that lack their tombstones. */
     private final Set<StreamId> gone = new LinkedHashSet<>();
 
-    /** Deleted streams that have their tombstones, until {@link #remove} has told that nothing else is left. */
+    /** Deleted streams that have their tombstones, until {@link #remove} has reported that nothing else is left. */
     private final Set<StreamId> buried = new HashSet<>();
 
     private final TierFigures figures;
@@ -96,12 +100,12 @@ public final class TierUpload {
     /**
      * A stream to copy.
      *
-     * @param archive gives its local archive; fails if the stream is gone
+     * @param archive returns its local archive; fails if the stream is gone
      * @param revision of its record, which may change without its settings
-     * @param cut segments up to here go; see {@link dev.tidemark.stream.ArchiveCut}
-     * @param awaited events up to here are uploaded at the next beat
+     * @param cut segments up to here are removed; see {@link dev.tidemark.stream.ArchiveCut}
+     * @param awaited events up to here are uploaded in the next round
      * @param prunable see {@link dev.tidemark.stream.LiveStream#prunableThrough}
-     * @param erased the horizon
+     * @param erased the erasure horizon
      */
     public record Source(
             StreamId id,
@@ -131,25 +135,28 @@ public final class TierUpload {
     public interface Sources {
         Collection<Source> all();
 
-        /** The streams for a beat. They include each that has changed since the last call. */
+        /** The streams for a round. They include each that has changed since the last call. */
         default Visit next() {
             return new Visit(all(), List.of(), List.of(), true);
         }
 
-        /** The idle streams that need a look, as when the tier lacks their folders. Asked once, when the tier is listed. */
+        /**
+         * The idle streams that need a check, as when the tier lacks their folders. Called once, when the tier is
+         * listed.
+         */
         default Collection<Source> lacking() {
             return List.of();
         }
 
-        /** Wakes an idle stream if older files have left its folder, and gives its sources. */
+        /** Wakes an idle stream if older files have left its folder, and returns its sources. */
         default Collection<Source> wakeIfPruned(StreamId folder) {
             return List.of();
         }
 
-        /** Comes before the tier is claimed, and fails if uploads would mix two histories. */
+        /** Called before the tier is claimed. Fails if uploads would mix two histories. */
         default void checkHistory() throws IOException {}
 
-        /** Makes sure that the shared queue tells of a deletion. Otherwise its copy would bring the stream back. */
+        /** Makes sure that the shared queue records a deletion. Otherwise its copy would bring the stream back. */
         default void buryInQueue(StreamId stream) throws IOException {}
 
         /** Reports the bytes of segments that a stream's limits have removed. */
@@ -169,6 +176,8 @@ public final class TierUpload {
     }
 
     /**
+     * The streams of one round.
+     *
      * @param idle streams whose folders the tier has, and that don't change until a later visit has them
      * @param isAll true if each stream that isn't among the present ones was deleted too
      */
@@ -198,7 +207,7 @@ public final class TierUpload {
     }
 
     /**
-     * Uploads what is due. Never fails: {@link #figures} tell of trouble.
+     * Runs one round, which uploads the due streams. Never fails: {@link #figures} reports any trouble.
      *
      * @param everything true to upload whatever the tier lacks, however little that is
      */
@@ -231,7 +240,9 @@ public final class TierUpload {
         }
     }
 
-    /** Uploads the folded events of some streams at once, because they can't wait. The safe marks tell how far that got. */
+    /**
+     * Uploads the folded events of some streams at once, because they can't wait. The safe marks show how far that got.
+     */
     public void now(Collection<Source> urgent) throws IOException {
         try {
             failures.clear();
@@ -293,7 +304,7 @@ public final class TierUpload {
         objects.tombstones.sweepIfDue(keptMs);
     }
 
-    /** Ends uploads under way after the present segments. Any thread. */
+    /** Ends the uploads in progress after their present segments. Any thread. */
     public void stop() {
         stopped = true;
     }
@@ -308,7 +319,7 @@ public final class TierUpload {
         return objects.isLoaded();
     }
 
-    /** Ends this server's time as the owner, and tells the next one that nothing is missing. */
+    /** Ends this server's ownership with the marker that shows the next owner that nothing is missing. */
     public void leave(StopMark mark) throws IOException {
         stop();
         objects.leave(mark);
@@ -353,7 +364,7 @@ public final class TierUpload {
             deleted.forEach(buried::remove);
             again.removeIf(stream ->
                     stream.failed == 0 && stream.isSettled() && !(stream.behindSinceNs != 0 && stream.isUrgent()));
-            // Clients wait for the first look.
+            // The first round skips this work, because clients wait for it.
             if (!first && !stopped) {
                 compareRecords();
                 var unusedMore = objects.deletions.turn();
@@ -374,7 +385,7 @@ public final class TierUpload {
         }
     }
 
-    /** Takes a step for each stream, side by side. Returns the streams whose step has ended well. */
+    /** Runs a step for each stream, in parallel. Returns the streams whose step has succeeded. */
     private List<StreamUpload> each(List<StreamUpload> some, Step step) throws IOException {
         List<StreamUpload> good = new ArrayList<>();
         SideBySide.run(objects.store(), some, stream -> attempt(stream, step), ended -> ended.ifPresent(good::add));
@@ -394,7 +405,7 @@ public final class TierUpload {
             stream.failed++;
             failures.add(e);
         } catch (RuntimeException e) {
-            // The stream was just deleted, or its files can't be read: the fold tells of that.
+            // The stream was just deleted, or its files can't be read, which the fold reports.
             Level level =
                     stream.known && stream.behindSinceNs != 0 && !(e instanceof Problem) ? Level.WARN : Level.DEBUG;
             LOG.atLevel(level).log("{} can't be copied to the tier now: {}", stream.id(), e.getMessage());
@@ -449,7 +460,7 @@ public final class TierUpload {
         return all;
     }
 
-    /** Tells readers and trims how far the copy is. */
+    /** Updates how far a stream's copy reaches, for readers and trims. */
     private void compare(StreamUpload stream) {
         boolean hasMoved = stream.compare(clock.monotonicNs());
         due.note(stream);
@@ -469,7 +480,7 @@ public final class TierUpload {
 
     // ---- uploads
 
-    /** Gives each stream a turn. Small streams go first, so that their safe marks don't wait for large uploads. */
+    /** Uploads a turn of each stream. Small streams go first, so that their safe marks don't wait for large uploads. */
     private void upload(List<StreamUpload> some, boolean everything, boolean awaited) throws IOException {
         Map<Boolean, List<StreamUpload>> bySize =
                 some.stream().collect(Collectors.partitioningBy(stream -> stream.newBytes() >= LARGE_BYTES));
@@ -491,7 +502,7 @@ public final class TierUpload {
         }
     }
 
-    /** Stores and confirms the next segment of each stream. Returns the streams whose turns go on. */
+    /** Stores and confirms the next segment of each stream. Returns the streams that have more to upload. */
     private List<StreamUpload> storeOneEach(List<StreamUpload> some, boolean turnBegins, boolean awaited)
             throws IOException {
         long beganNs = clock.monotonicNs();
@@ -510,7 +521,10 @@ public final class TierUpload {
 
     // ---- deleted streams
 
-    /** Notes the streams that were deleted since this server has started. The copies of all others stay: their files may just be missing. */
+    /**
+     * Collects the streams that were deleted since this server has started. The copies of other absent streams stay,
+     * because their files may just be missing.
+     */
     private void noteGone(Visit visit) {
         Set<StreamId> deleted = new LinkedHashSet<>(visit.isAll ? streams.keySet() : visit.deleted);
         if (visit.isAll) {
@@ -525,7 +539,10 @@ public final class TierUpload {
         }
     }
 
-    /** Readers of a pruned folder must know where its copy begins, so its stream stays awake until a look has succeeded. */
+    /**
+     * Forgets an idle stream. If its folder is pruned, readers must know where its copy begins, so the stream is woken
+     * until that has been read.
+     */
     private void forgetIdle(StreamId id) {
         StreamUpload stream = streams.get(id);
         forget(id);
@@ -544,7 +561,10 @@ public final class TierUpload {
         }
     }
 
-    /** Stores the tombstones of deleted streams, after the shared queue, whose older entries may have them. Later beats delete their objects. */
+    /**
+     * Stores the tombstones of deleted streams. The shared queue is uploaded first, because its older entries may have
+     * these streams. Later rounds delete their objects.
+     */
     public void bury(Collection<StreamId> deleted) throws IOException {
         List<StreamId> fresh = deleted.stream()
                 .filter(stream -> !objects.records.isBeingRemoved(stream) && !buried.contains(stream))

@@ -8,7 +8,10 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.util.concurrent.atomic.AtomicLong;
 
-/** Stores the objects of the tier's owner, by way of files in the data directory. Calls block; any thread, after {@link #begin}. */
+/**
+ * Stores objects for the tier's owner, through temporary files in the data directory. Calls block; any thread, after
+ * {@link #begin}.
+ */
 final class TierWriter {
     private final ObjectStore store;
     private final OwnerLook look;
@@ -24,7 +27,7 @@ final class TierWriter {
         this.data = data;
     }
 
-    /** Notes the owner's epoch, and removes the writes that a killed process has left unfinished in the store. */
+    /** Sets the owner's epoch, and removes the writes that a killed process has left unfinished in the store. */
     void begin(long ownersEpoch) throws IOException {
         epoch = ownersEpoch;
         synchronized (this) {
@@ -37,12 +40,12 @@ final class TierWriter {
         return epoch;
     }
 
-    /** A name for a file, which the caller must remove. */
+    /** A path for a temporary file, which the caller must remove. */
     Path scratch() {
         return data.resolve(DataDirectory.UPLOAD + files.incrementAndGet() + ".part");
     }
 
-    /** Marks the store for an object in that format, unless it has the mark. */
+    /** Marks the store with a format before an object in that format is stored, unless it has the marker. */
     synchronized void admit(int format) throws IOException {
         if (format > admitted) {
             look.unlessRecent();

@@ -31,9 +31,9 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One stream's archive together with its copy in the tier. The local files give what they have. Events from before the oldest local file come
- * from the tier, if that has them. So readers don't notice that a file leaves the disk, also not while they read it. While nobody knows what
- * the tier has, reads of such events fail, and no part is said to be removed: an error is not data.
+ * One stream's archive together with its copy in the tier. Events come from the local files, and older ones from the
+ * tier, if that has them. So readers don't notice that a file leaves the disk, even while they read it. While the
+ * tier's content is unknown, reads of older events fail, so that they aren't wrongly reported as removed.
  */
 final class TieredArchive implements ArchiveReader {
     private final ArchiveReader local;
@@ -46,7 +46,7 @@ final class TieredArchive implements ArchiveReader {
 
     /**
      * @param stripe stripe of all events; -1 if the stream has several
-     * @param shownMax gives the highest watermark that clients may see
+     * @param shownMax returns the highest watermark that clients may see
      */
     TieredArchive(
             ArchiveReader local,
@@ -73,7 +73,9 @@ final class TieredArchive implements ArchiveReader {
                 : removed.get(removed.size() - 1).to();
     }
 
-    /** Finds a result for one {@link #localBegin}, and again if files have left the disk meanwhile. */
+    /**
+     * Computes a result for the current {@link #localBegin}, and repeats that if files have left the disk meanwhile.
+     */
     private <T> T withBegin(Function<Position, T> find) {
         while (true) {
             Position begin = localBegin();
@@ -85,9 +87,10 @@ final class TieredArchive implements ArchiveReader {
     }
 
     /**
-     * The events from before the local files, by one look at the index. The uploading thread may change that between two looks.
+     * The events from before the local files, from a single read of the index, because the uploading thread may change
+     * it.
      *
-     * @param isUnknown true if something is gone from the local disk, and nobody knows yet whether the tier has it
+     * @param isUnknown true if events are gone from the local disk, and it isn't known yet whether the tier has them
      * @param copied the copy, if such events are read there
      */
     private record Older(boolean isUnknown, @Nullable Copied copied) {
@@ -112,7 +115,10 @@ final class TieredArchive implements ArchiveReader {
                 && !TierObjects.hasExpiredBeyond(local, copied.through());
     }
 
-    /** Adds to a page of the copy what was lost behind that before its upload, as far as it lies in {@code (after, through]}. */
+    /**
+     * Adds a gap to a page of the copy for files that were lost before their upload, as far as they lie in {@code
+     * (after, through]}.
+     */
     private static ArchivePage withLostFiles(ArchivePage page, CopiedPages copied, Position after, Position through) {
         Position from = Position.max(after, copied.end());
         if (!through.isAfter(from)) {
@@ -123,7 +129,7 @@ final class TieredArchive implements ArchiveReader {
         return new ArchivePage(page.events(), gaps, page.more());
     }
 
-    // ---- figures
+    // ---- counts and bounds
 
     @Override
     public Position watermark() {
@@ -225,7 +231,7 @@ final class TieredArchive implements ArchiveReader {
 
     // ---- reads
 
-    /** The segments for a read of events up to {@code localBegin}; null if the local archive has to answer. */
+    /** The segments for a read of events up to {@code localBegin}; null if the local archive must serve the read. */
     private @Nullable SegmentChain segments(Position localBegin) {
         Older older = older(localBegin);
         if (older.isUnknown()) {
@@ -256,8 +262,10 @@ final class TieredArchive implements ArchiveReader {
                 && (local.events() == 0 || !before.isAfter(local.earliest()));
     }
 
-    /** Reads from the place that has the events. If local files have left meanwhile, the page may lack theirs, and is read again.
-     * The same holds if retention or a sweep has removed a segment under the read. */
+    /**
+     * Reads from disk or tier, whichever has the events. If local files have left meanwhile, the page may lack their
+     * events, and is read again. The same applies if retention or a sweep has removed a segment during the read.
+     */
     private <T> T read(Function<Position, T> from) {
         local.open();
         while (true) {

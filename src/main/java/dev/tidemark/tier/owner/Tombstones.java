@@ -18,7 +18,7 @@ import java.util.regex.Pattern;
  * deleted/&lt;stream&gt;/&lt;generation&gt;/tombstone-&lt;time of the deletion, Unix ms&gt;
  * </pre>
  *
- * A start asks for single streams, so their number slows no start down. Calls block; one thread, but for {@link #add}.
+ * A start looks up single streams, so many tombstones don't slow it down. Calls block; one thread, but for {@link #add}.
  */
 public final class Tombstones {
     public static final String ROOT = "deleted/";
@@ -49,7 +49,11 @@ public final class Tombstones {
         return ROOT + StreamObjects.of(stream).folder().substring(StreamObjects.ROOT.length());
     }
 
-    /** @param sinceMs earlier deletions don't count */
+    /**
+     * True if the tier has a tombstone of a stream.
+     *
+     * @param sinceMs earlier deletions don't count
+     */
     static boolean has(ObjectStore store, StreamId stream, long sinceMs) throws IOException {
         return store.list(folderOf(stream)).stream()
                 .map(object -> TIMED.matcher(object.name()))
@@ -64,7 +68,10 @@ public final class Tombstones {
         writer.putText(folder + NAME + "-" + clock.wallMs(), "{}\n");
     }
 
-    /** Has old tombstones deleted, four times in the time for which they are kept. Those of older releases have no time, and get the present one. */
+    /**
+     * Queues old tombstones for deletion, four times within {@code keptMs}. Those of older releases have no time, and
+     * get the present one.
+     */
     void sweepIfDue(long keptMs) throws IOException {
         long pauseMs = hasSwept ? keptMs / 4 : Math.min(keptMs / 4, FIRST_SWEEP_MS);
         if ((clock.monotonicNs() - sweptNs) / 1_000_000 < pauseMs

@@ -19,7 +19,7 @@ import org.jspecify.annotations.Nullable;
 
 /** Reads the shared queue in the tier. It has its own listing, because a start needs the queue before the server claims the tier. */
 public final class UploadedQueue implements QueueCopy {
-    /** Time for which a listing serves. One damaged block may concern thousands of streams. */
+    /** Time for which a listing is reused. One damaged block may concern thousands of streams. */
     private static final long LISTED_NS = 1_000_000_000L;
 
     private static final long CACHE_BYTES = 2 << 20;
@@ -48,7 +48,7 @@ public final class UploadedQueue implements QueueCopy {
     @Override
     public ArchivePage read(Position after, Position through, int entriesMax, int bytesMax) {
         SegmentChain segments = segments();
-        // The copy "ends" with the range, so that all it lacks of that is a gap.
+        // The range's end is passed as the copy's end, so that all missing entries of the range become a gap.
         return new CopiedPages(new SegmentBlocks(segments, cache), queue.generation(), 0, through)
                 .read(after, through, entriesMax, bytesMax, null);
     }

@@ -7,7 +7,9 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 
-/** Gives a stored segment with blanks for erased events, piece by piece. Blocks; one thread at a time. */
+/**
+ * Produces a copy of a stored segment with blanks for erased events, one block at a time. Blocks; one thread at a time.
+ */
 public final class BlankedSegment {
     private final SegmentCache cache;
     private final SegmentChain.Part original;
@@ -22,7 +24,7 @@ public final class BlankedSegment {
         this.erasure = erasure;
     }
 
-    /** Empty at the end. */
+    /** The copy's next bytes; empty at the end. */
     public byte[] next() throws IOException {
         byte[] piece = hasEnded
                 ? new byte[0]

@@ -17,7 +17,7 @@ public final class Segment {
     /** Bytes at the end that are read first: nearly always the whole foot. */
     private static final int FOOT_GUESS = 64 << 10;
 
-    /** Size up to which neighbouring blocks are fetched with one request, packed. */
+    /** Most packed bytes of neighbouring blocks that one request fetches. */
     private static final int FETCHED_BYTES = 2 << 20;
 
     private static final byte[] NOTHING = {};
@@ -25,10 +25,10 @@ public final class Segment {
     private final ObjectStore store;
     private final String name;
     private final SegmentCodec.Foot foot;
-    /** The place where the foot begins. */
+    /** The offset at which the foot begins. */
     private final long blocksEnd;
 
-    /** The whole object, if the first request has brought it; otherwise empty. */
+    /** The whole object, if the first request has fetched all of it; otherwise empty. */
     private final byte[] whole;
 
     private Segment(ObjectStore store, String name, SegmentCodec.Foot foot, long blocksEnd, byte[] whole) {
@@ -74,7 +74,7 @@ public final class Segment {
         return foot.through();
     }
 
-    /** The archive's totals at the end of the segment, as {@link ArchiveCopy#end} tells them. */
+    /** The archive's totals at the end of the segment, in the form of {@link ArchiveCopy#end}. */
     public String end() {
         return foot.end();
     }
@@ -89,13 +89,13 @@ public final class Segment {
         return foot.blocks().get(block).last();
     }
 
-    /** A block as the foot describes it, for another place. */
+    /** A block's description from the foot, with another offset. */
     Block movedTo(int block, long at) {
         Block old = foot.blocks().get(block);
         return new Block(old.first(), old.last(), old.count(), at);
     }
 
-    /** The place where a block begins, and so the end of the one before. */
+    /** The offset at which a block begins, and the one before ends. */
     long at(int block) {
         return block < blocks() ? foot.blocks().get(block).at() : blocksEnd;
     }
@@ -114,7 +114,7 @@ public final class Segment {
         return own(SegmentCodec.readBlock(packed(block, block + 1)));
     }
 
-    /** Refuses the excerpts of another stream than the one in this segment's name. */
+    /** Returns excerpts unchanged, but refuses those of another stream than the one in this segment's name. */
     byte[] own(byte[] excerpts) throws SegmentCodec.Damaged {
         StreamObjects stream = StreamObjects.owning(name);
         Generation generation = stream == null ? null : stream.generation();
@@ -128,17 +128,17 @@ public final class Segment {
         return name;
     }
 
-    /** Takes excerpts. */
+    /** Receives the excerpts of each block. */
     public interface Taker {
         void take(byte[] excerpts);
 
-        /** Hears of a damaged block. The next ones follow, unless this throws. */
+        /** Called for a damaged block. The read continues with the next one, unless this throws. */
         default void damaged(IOException why) throws IOException {
             throw why;
         }
     }
 
-    /** The last block from which on an archive can be made that has all events from a position on. */
+    /** The last block with which a rebuilt archive can begin, and still have all events from {@code needed} on. */
     public int lastStart(Position needed) throws IOException {
         int block = 0;
         while (block + 1 < blocks() && last(block).isBefore(needed)) {

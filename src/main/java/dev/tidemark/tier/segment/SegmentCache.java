@@ -11,8 +11,8 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The parts of segments that were read last. Neighbouring blocks come with one request, so a reader that goes on finds them here. Any
- * thread; calls block, and several may fetch the same part.
+ * Caches the feet and blocks of recently read segments. Neighbouring blocks are fetched with one request, so a
+ * sequential reader finds them here. Any thread; calls block, and several may fetch the same part.
  */
 public final class SegmentCache {
     /** Number of blocks that one request fetches: about 2 MiB of events, a quarter of that packed. */
@@ -53,7 +53,10 @@ public final class SegmentCache {
         return segment;
     }
 
-    /** Gives a whole segment as it is stored, piece by piece, the last one empty. */
+    /**
+     * Returns a whole segment as it is stored. Each call of the result returns the next bytes, and an empty array at
+     * the end.
+     */
     public Supplier<byte[]> pieces(ObjectStore.Stored object) {
         AtomicLong at = new AtomicLong();
         return () -> {

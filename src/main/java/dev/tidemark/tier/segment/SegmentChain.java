@@ -18,9 +18,10 @@ import java.util.PriorityQueue;
 import java.util.TreeMap;
 
 /**
- * The segments of a stream that count, in rising order. Segments may overlap: a longer one takes the place of a shorter one, and an older
- * server may have stored some more after another one had taken over. The highest epoch counts from its first segment on, and within an epoch
- * the longest segment. Where nothing follows directly, events are missing between two parts. Immutable.
+ * The segments that make up a stream's copy, in rising order, chosen from all that a store has. Stored segments may
+ * overlap: a longer one replaces a shorter one, and an old owner may have stored more after a take-over. The highest
+ * epoch wins from its first segment on, and within an epoch the longest segment. If a part doesn't begin where the one
+ * before ends, events are missing. Immutable.
  *
  * @param skipped end of the parts that were left out at the beginning; {@link Position#ZERO} if none were
  */
@@ -35,8 +36,11 @@ public record SegmentChain(List<Part> parts, Position skipped) {
     public record Part(ObjectStore.Stored object, Range range) {}
 
     /**
-     * @param sameLiveLog true if all owners had the same live log. An older epoch then counts where newer ones have nothing, because an owner may
-     *     have trimmed by that segment before a shorter one arrived. Single servers may have different events, which must not be mixed.
+     * Chooses the chain from all stored segments of a stream.
+     *
+     * @param sameLiveLog true if all owners had the same live log. An older epoch then counts where newer ones have
+     *     nothing, because an owner may have trimmed by that segment before a shorter one arrived. Single servers may
+     *     have different events, which must not be mixed.
      */
     public static SegmentChain of(Collection<Part> stored, boolean sameLiveLog) {
         Map<Range, Part> newest = new LinkedHashMap<>();
@@ -65,8 +69,8 @@ public record SegmentChain(List<Part> parts, Position skipped) {
     }
 
     /**
-     * True if a later owner went on from the middle of a segment, which must have arrived after that owner's listing. After a loss, such a
-     * segment has other events under that owner's ordinals.
+     * True if a later owner continued from the middle of a segment, which must have arrived after that owner's listing.
+     * After a loss, such a segment has other events under that owner's ordinals.
      *
      * @param begins the highest epoch that begins a segment at each position
      */
@@ -80,7 +84,7 @@ public record SegmentChain(List<Part> parts, Position skipped) {
         Deque<Part> left = new ArrayDeque<>(all.stream()
                 .sorted(Comparator.comparing(part -> part.range.after()))
                 .toList());
-        // Those that begin at or below the end of the chain, the best one first.
+        // The segments that begin at or below the end of the chain, the best one first.
         PriorityQueue<Part> here = new PriorityQueue<>(Comparator.comparing((Part part) -> -part.range.epoch())
                 .thenComparing(part -> part.range.through(), Comparator.reverseOrder()));
         List<Part> chain = new ArrayList<>();
@@ -104,7 +108,10 @@ public record SegmentChain(List<Part> parts, Position skipped) {
         return new SegmentChain(chain, Position.ZERO);
     }
 
-    /** Each owner of a shared queue writes other entries. So only the segments count from which the newest owner went on. */
+    /**
+     * The chain of a shared queue. Each owner writes other entries there, so only the segments count from which the
+     * newest owner continued.
+     */
     private static SegmentChain ofNewestOwner(Collection<Part> all) {
         Comparator<Part> byEpoch = Comparator.comparing(part -> part.range.epoch());
         Comparator<Part> byEnd = Comparator.comparing(part -> part.range.through());
@@ -133,9 +140,9 @@ public record SegmentChain(List<Part> parts, Position skipped) {
     }
 
     /**
-     * The chain up to the first place behind a position where a segment is missing.
+     * The chain up to its first missing segment after {@code from}.
      *
-     * @param from nobody needs what lies before it
+     * @param from missing segments before this position don't matter
      */
     public SegmentChain unbroken(Position from) {
         Position at = Position.max(from, skipped);
@@ -208,7 +215,7 @@ public record SegmentChain(List<Part> parts, Position skipped) {
                 parts.stream().map(part -> part.equals(old) ? same : part).toList(), skipped);
     }
 
-    /** The chain with another segment, which may take the place of the last one. */
+    /** The chain with one more segment, which may replace the last one. */
     public SegmentChain with(Part part) {
         List<Part> next = new ArrayList<>(parts);
         next.removeIf(old -> !old.range.after().isBefore(part.range.after()));

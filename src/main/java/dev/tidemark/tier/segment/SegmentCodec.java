@@ -40,7 +40,7 @@ import java.util.zip.Inflater;
  * The foot is a deflated JSON object, and its CRC covers the length, too:
  *
  * <pre>
- * {"blocks":[{"first":"1764440000123-0","last":"1764440000999-7","count":812,"at":20}, …],   keys, number of excerpts, place
+ * {"blocks":[{"first":"1764440000123-0","last":"1764440000999-7","count":812,"at":20}, …],   keys, number of excerpts, offset
  *  "end":{"last":…,"events":…,"ordinals":…,"counts":…,"producers_from":…, …}}                 totals at the end, as in {@code clean-close}
  * </pre>
  */
@@ -57,7 +57,7 @@ public final class SegmentCodec {
 
     private SegmentCodec() {}
 
-    /** Tells that bytes of a segment aren't what was written. */
+    /** Thrown if a segment's bytes aren't those that were written. */
     public static final class Damaged extends IOException {
         private static final long serialVersionUID = 1L;
 
@@ -76,7 +76,7 @@ public final class SegmentCodec {
      * @param first key of the first excerpt
      * @param last key of the last excerpt
      * @param count number of excerpts
-     * @param at place in the segment
+     * @param at offset in the segment
      */
     public record Block(Position first, Position last, int count, long at) {
         public static Block of(ArchiveCopy.Part part, long at) {
@@ -133,7 +133,12 @@ public final class SegmentCodec {
         return block(excerpts, 0);
     }
 
-    /** @param compressedBytes so many bytes of the excerpts are compressed already; if these are nearly all, they stay as they are */
+    /**
+     * Packs excerpts into a block.
+     *
+     * @param compressedBytes so many bytes of the excerpts are compressed already; if these are nearly all, they stay
+     *     as they are
+     */
     public static byte[] block(byte[] excerpts, int compressedBytes) {
         byte[] deflated = compressedBytes > excerpts.length / 10 * 9 ? excerpts : deflate(excerpts);
         boolean smaller = deflated.length < excerpts.length;
@@ -196,7 +201,10 @@ public final class SegmentCodec {
         return Arrays.equals(bytes, at, at + MAGIC.length, MAGIC, 0, MAGIC.length);
     }
 
-    /** Number of bytes of the foot, with what follows it, as the last {@link #TAIL_BYTES} bytes of a segment tell. */
+    /**
+     * Number of bytes of the foot and the trailer after it, according to the last {@link #TAIL_BYTES} bytes of a
+     * segment.
+     */
     static long footBytes(byte[] tail) throws IOException {
         int length = buffer(tail).getInt(tail.length - TAIL_BYTES);
         if (!isMagic(tail, tail.length - MAGIC.length) || length < 0) {

@@ -18,8 +18,9 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The streams that a single server's tier has, and its data directory hasn't. They may have been deleted while the server ran without the
- * tier. But their folders may also just be missing, so only an operator removes the copies. On the worker for uploads, but for the warning.
+ * Warns of streams that a single server's tier has, and its data directory hasn't. They may have been deleted while the
+ * server ran without the tier. But their folders may also just be missing, so only an operator removes the copies. Runs
+ * on the worker for uploads; any thread may read the warning.
  */
 final class StrayCopies {
     private static final long LOOK_NS = 60_000_000_000L;
@@ -41,12 +42,12 @@ final class StrayCopies {
         lookAtNs = clock.monotonicNs();
     }
 
-    /** Empty if no such stream is known. */
+    /** The warning for health; empty if no such stream is known. */
     String warning() {
         return warning;
     }
 
-    /** Looks at one suspect, so that uploads don't wait. Blocks. */
+    /** Checks one suspect. Only one, so that uploads don't wait. Blocks. */
     void look() throws IOException {
         StreamObjects first = suspects.peek();
         if (first == null || clock.monotonicNs() - lookAtNs < 0) {

@@ -32,7 +32,7 @@ import java.util.concurrent.TimeUnit;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** The steps of a start that ask the tier before the shard is put together. They block, so they run {@link #onWorker}. */
+/** The steps of a start that use the tier before the shard is built. They block, so they run {@link #onWorker}. */
 public final class TierStart {
     private static final Logger LOG = LoggerFactory.getLogger(TierStart.class);
 
@@ -55,7 +55,7 @@ public final class TierStart {
         return onWorker(vertx, "tidemark-tier-start", step);
     }
 
-    /** The same on other threads, for a step that mustn't wait for restores. */
+    /** Runs a step in a pool of its own, so that it needn't wait for restores. */
     public static <T> Future<T> onWorker(Vertx vertx, String poolName, Callable<T> step) {
         WorkerExecutor pool = pool(vertx, poolName, WORKERS);
         // Vert.x interrupts the threads of a pool that nobody refers to.
@@ -74,10 +74,10 @@ public final class TierStart {
     }
 
     /**
-     * Tries the requests that the tier needs of a bucket. A store that only refuses deletions gets a warning.
+     * Tests the requests that the tier needs of a bucket. A store that only refuses deletions gets a warning.
      *
-     * @param id tells this server's trial from those of others
-     * @throws IOException naming what is missing, or if the store is away
+     * @param id distinguishes this server's test from those of others
+     * @throws IOException naming what is missing, or if the store is unreachable
      */
     public static StoreUrl tryStore(StoreUrl url, ObjectStore store, String id, Path data) throws IOException {
         if (url.directory() == null) {
@@ -93,9 +93,10 @@ public final class TierStart {
     }
 
     /**
-     * Gives a new data directory the streams that the tier has, each with its newest events, and the reservation of a true stop mark.
+     * Fills a new data directory with the tier's streams, each with its newest events. If the tier has a valid marker
+     * of a clean stop, the directory also gets its id reservation.
      *
-     * @return the watermarks of the streams if there was such a mark; else empty
+     * @return the watermarks of the streams if there was such a marker; otherwise empty
      */
     public static Map<StreamRecord, Position> fill(
             StoreUrl url, ObjectStore store, StreamSettings defaults, DataDirectory data, Clock clock) {
@@ -142,7 +143,10 @@ public final class TierStart {
         return record;
     }
 
-    /** Refuses a data directory that another server has replaced as the tier's owner. A tier that is away refuses nothing. */
+    /**
+     * Refuses a data directory that another server has replaced as the tier's owner. If the tier is unreachable, the
+     * start continues.
+     */
     public static DataDirectory unlessOutdated(ObjectStore store, DataDirectory data) {
         TierOwner owner = new TierOwner(store, data.id(), 0, data.path());
         try {
@@ -158,8 +162,8 @@ public final class TierStart {
     }
 
     /**
-     * Refuses an older copy of the data directory that has filled the tier. It would give the same numbers to other events. A tier that is
-     * unreachable refuses nothing.
+     * Refuses an older copy of the data directory that has filled the tier, because it would assign the same numbers to
+     * other events. If the tier is unreachable, the start continues.
      *
      * @param archived the newest event of the folders
      */
@@ -172,7 +176,7 @@ public final class TierStart {
             TierOwner owner = new TierOwner(store, data.id(), 0, data.path());
             var unused = owner.newest();
             StopMark mark = owner.newestMark(any -> true);
-            // The mark of our own last stop spares the listing.
+            // No listing is needed if the tier has the marker of this directory's last stop.
             if (!isOlder
                     && reserved != null
                     && (mark == null || !mark.reservation().equals(reservation))) {

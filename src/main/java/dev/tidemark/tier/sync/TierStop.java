@@ -20,13 +20,16 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** The tier's part in the stop of a server: copies the rest, names what is left, and leaves a {@link StopMark} if nothing is. */
+/**
+ * The tier's part in the stop of a server: uploads the rest, logs the streams that are left, and stores a {@link
+ * StopMark} if there are none.
+ */
 public final class TierStop {
     private static final Logger LOG = LoggerFactory.getLogger(TierStop.class);
     /** Pause between uploads while the last folds go on. */
     private static final long FOLDING_MS = 500;
 
-    /** Longest wait for the two requests of a mark. */
+    /** Longest wait for the two requests that store the marker. */
     private static final long MARK_MS = 5_000;
 
     private static final int LINE_NAMES_MAX = 100;
@@ -36,7 +39,7 @@ public final class TierStop {
     private final Tier tier;
     private final Supplier<Future<?>> uploadAll;
 
-    /** True if the uploads have ended well. */
+    /** True if the uploads have succeeded. */
     private volatile boolean copied;
 
     private volatile boolean marked;
@@ -49,7 +52,7 @@ public final class TierStop {
     }
 
     /**
-     * Uploads beside the last folds, so that slow folds don't take all the time, and once more after them.
+     * Uploads during the last folds, so that slow folds don't take all the time, and once more after them.
      *
      * @param timeoutMs time for the folds and the uploads together
      */
@@ -107,12 +110,17 @@ public final class TierStop {
         return marked;
     }
 
-    /** Leaves the mark of a last owner, once keepers and folds have ended, and the reservation is written. Never fails. */
+    /**
+     * Stores the marker of a clean stop, once keepers and folds have ended, and the reservation is written. Never
+     * fails.
+     */
     public Future<?> leaveMark(ReservationFile file) {
         return copied ? leave(() -> marks.afterStop(file.read(), file.text())) : Future.succeededFuture();
     }
 
-    /** Leaves the mark of a shard whose Redis has come back older, after the last uploads. Never fails. */
+    /**
+     * Stores the marker for a shard whose Redis has gone back to an older state, after the last uploads. Never fails.
+     */
     public Future<?> leaveMark(String reservation) {
         return leave(() -> marks.afterRescue(reservation));
     }
@@ -134,7 +142,7 @@ public final class TierStop {
         return Future.any(left.otherwiseEmpty(), vertx.timer(MARK_MS));
     }
 
-    /** Gives a mark only if the tier has everything. Blocks. */
+    /** Builds a marker, but only if the tier has everything. Blocks. */
     record Marks(TierSync.Ports shard, BiPredicate<StreamId, Position> tierHas) {
         Optional<StopMark> afterStop(ReservationFile.@Nullable Reservation written, String text) {
             return written != null && written.clean()
@@ -142,7 +150,10 @@ public final class TierStop {
                     : none("a stream is unfolded or ends with a loss");
         }
 
-        /** Every stream must be open: a closed one may have had events of an earlier owner in Redis. */
+        /**
+         * The marker after an upload of events that Redis has lost. Every stream must be open, because a closed one may
+         * have had events of an earlier owner in Redis.
+         */
         Optional<StopMark> afterRescue(String reservation) {
             boolean allKnown = shard.streams().stream()
                     .allMatch(stream -> stream.snapshot().isOpen() && !stream.needsRedisForLoss());

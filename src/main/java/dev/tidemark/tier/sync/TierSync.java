@@ -63,13 +63,13 @@ public final class TierSync {
     /** Longest wait of a deletion for its tombstone in the tier, and of an erasure for its record. */
     private static final long RECORD_MS = 3_000;
 
-    /** Time for which retention waits for a tier that is away and not required. */
+    /** Time for which retention waits for a tier that is unreachable and not required. */
     private static final long AWAY_NS = TimeUnit.HOURS.toNanos(1);
 
-    /** Deleted streams that are removed before uploads have their turn again. */
+    /** Most deleted streams that are removed before uploads run again. */
     private static final int BEAT_PURGES_MAX = 256;
 
-    /** Pause between two trials of a store that lacks something. */
+    /** Pause between two tests of a store that lacks a needed request. */
     private static final long TRIAL_NS = 60_000_000_000L;
 
     /**
@@ -77,16 +77,19 @@ public final class TierSync {
      *
      * @param required true if nothing is trimmed before the tier has it
      * @param maxLagMs greatest age of an archived event that the tier lacks
-     * @param uploadsPerMinute bound for uploads made for age
+     * @param uploadsPerMinute limit of the uploads that are due only by {@code maxLagMs}
      * @param localMaxAgeMs age at which files leave the local disk; {@link Units#NONE} if they stay
      */
     public record Options(StoreUrl url, boolean required, long maxLagMs, int uploadsPerMinute, long localMaxAgeMs) {}
 
-    /** The things that the tier needs of its shard. Asked only while the shard runs, on any thread. */
+    /** The operations of the shard that the tier needs. Called only while the shard runs, on any thread. */
     public interface Ports {
         Collection<? extends LiveStream> streams();
 
-        /** The streams for a beat, with each whose archive or record has changed since the last call. Some may be deleted. */
+        /**
+         * The streams for a round of uploads, including each whose archive or record has changed since the last call.
+         * Some may be deleted.
+         */
         Collection<? extends LiveStream> visit();
 
         /** The archives with a stream's events: its folder, the shared queue, or both. */
@@ -104,11 +107,11 @@ public final class TierSync {
         /** See {@link TierUpload.Sources#pruned}. */
         void pruned(StreamId stream, long bytes);
 
-        /** Lets an idle stream be among {@link #streams}; null if it is gone. */
+        /** Wakes an idle stream, so that it is among {@link #streams}; null if it is deleted. */
         @Nullable
         LiveStream wake(StreamId stream);
 
-        /** Makes sure that the shared queue tells of a deletion, if it has the stream. Blocks. */
+        /** Makes sure that the shared queue records a deletion, if it has the stream. Blocks. */
         void buryInQueue(StreamId stream);
 
         /** The shared queue, if there is one. */
@@ -117,13 +120,13 @@ public final class TierSync {
         /** False if the tier's shared queue has entries that this shard never had. Blocks. */
         boolean continuesQueue();
 
-        /** The time below which earlier processes on this data directory have given their ids, Unix milliseconds. */
+        /** The time below which earlier processes on this data directory have assigned their ids, Unix milliseconds. */
         long earlierIdsBelowMs();
 
-        /** The marks of all streams, given those of the archives that are copied. */
+        /** The safe marks of all streams, young ones included, derived from those of the uploaded archives. */
         SafeMark withYoung(SafeMark ofSources);
 
-        /** Says that a required tier has more of a stream, for which trims wait. */
+        /** Reports that a required tier has more of a stream, so that waiting trims can continue. */
         void copied(StreamId stream);
 
         /** Removes the last traces of a deleted stream, of which the tier has nothing any more. */
@@ -154,12 +157,12 @@ public final class TierSync {
     /** Reads of older events, which mustn't hold up those of local files. */
     public final Workers reads;
 
-    /** True until the bucket has passed its trial. */
+    /** True until the bucket has passed its {@link StoreTrial}. */
     private volatile boolean untried;
 
-    /** On the worker for uploads. */
+    /** Time of the next test of the store. On the worker for uploads. */
     private long trialAtNs;
-    /** The findings of the last trial. */
+    /** The findings of the last test of the store. */
     private volatile String lacking = "";
 
     /** Deleted streams of which something may be left, with their numbers of stripes. Any thread. */
@@ -168,19 +171,22 @@ public final class TierSync {
     /** Deleted streams whose clients wait for the tombstones in the tier. Any thread. */
     private final Queue<StreamId> unburied = new ConcurrentLinkedQueue<>();
 
-    /** The visited streams whose events were folded in a hurry. On the worker for uploads. */
+    /** The visited streams whose events were folded early, and must be uploaded at once. On the worker for uploads. */
     private final Set<LiveStream> hurried = new LinkedHashSet<>();
 
-    /** A cluster's owner has just got its directory from the tier, so only a single server compares the two. */
+    /**
+     * True for a single server. Only that compares its directory with the tier, because a cluster's owner has just got
+     * its directory from there.
+     */
     private final boolean isSingle;
     /** Null until the tier of a single server is listed. */
     private volatile @Nullable StrayCopies strays;
 
-    /** Time of the last beat that reached the tier, or of the start. */
+    /** Time of the last round that reached the tier, or of the start. */
     private volatile long reachedNs;
 
     /**
-     * @param owner our claim; null if the first upload makes it
+     * @param owner this server's claim; null if the first upload stores it
      * @param shards most shards that share the heap
      */
     public TierSync(
@@ -212,7 +218,8 @@ public final class TierSync {
         safe = shard.withYoung(tier::safe);
         reachedNs = clock.monotonicNs();
         trialAtNs = reachedNs;
-        // Pools of the same name are one, and the shards of a node must not wait for each other.
+        // The name is unique because pools of one name are shared, and the shards of a node must not wait for each
+        // other.
         uploads = Workers.of(TierStart.pool(vertx, "tidemark-tier-" + data.id().substring(0, 8), 1));
         reads = readWorkers(vertx);
     }
@@ -314,7 +321,11 @@ public final class TierSync {
         return new TierStop(vertx, shard, tier, () -> uploadAll(true));
     }
 
-    /** @param shown the highest watermark for the clients of a cluster */
+    /**
+     * A stream's archive with its older events from the tier.
+     *
+     * @param shown the highest watermark for the clients of a cluster
+     */
     public ArchiveReader over(ArchiveReader local, LiveStream stream, SafeMark shown) {
         return tier.over(local, stream.id(), stream.stripes(), () -> shown.of(stream.id()));
     }
@@ -333,20 +344,24 @@ public final class TierSync {
         return tier.figures;
     }
 
-    /** The mark above which nothing is trimmed. */
+    /** The position above which nothing is trimmed. */
     public SafeMark trimmable() {
         return required ? safe : SafeMark.NOT_NEEDED;
     }
 
     /**
-     * The mark up to which retention may remove files. Going beyond it costs the copy its older events, so that happens only if the tier isn't
-     * required, and has been away for long or the disk is full.
+     * The position up to which retention may remove files. Pruning beyond the safe mark costs the copy its older
+     * events. So that happens only if the tier isn't required and is unreachable, either for long or while the disk is
+     * full.
      */
     public SafeMark prunable() {
         return stream -> required || !isGivenUp() ? tier.safe(stream) : Position.MAX;
     }
 
-    /** The same for the files of a stream with a folder. They also wait until readers know where the copy begins. */
+    /**
+     * Like {@link #prunable}, for the files of a stream with a folder. They also wait until readers know where the copy
+     * begins.
+     */
     public SafeMark prunableFiles() {
         return stream -> required || !isGivenUp() ? tier.readable(stream) : Position.MAX;
     }
@@ -355,12 +370,12 @@ public final class TierSync {
         return !figures().isReached() && (clock.monotonicNs() - reachedNs > AWAY_NS || shard.isDiskFailing());
     }
 
-    /** The mark up to which archive files may leave the local disk. */
+    /** The position up to which archive files may leave the local disk. */
     public SafeMark leavable() {
         return tier::readable;
     }
 
-    /** Anything that an operator must know, in words; empty if all is well. */
+    /** The warning for health; empty if all is well. */
     public String warning() {
         String warning = figures().warning();
         if (required && (!figures().isReached() || figures().isLagging())) {
@@ -377,7 +392,10 @@ public final class TierSync {
                 .collect(Collectors.joining("; "));
     }
 
-    /** Uploads what is due, and everything while events can't be trimmed from a full Redis, or while replicas are missing. */
+    /**
+     * Runs one round of uploads and deletions. A required tier gets everything at once while Redis is nearly full, or
+     * replicas are missing.
+     */
     public Future<?> beat() {
         return upload().compose(done -> figures().isReached() ? purge() : Future.<Void>succeededFuture());
     }
@@ -392,7 +410,10 @@ public final class TierSync {
         return !tier.sweep.unswept(stream, erasure).isEmpty();
     }
 
-    /** Prunes or replaces the segments with erased payloads. Uploads have their turn in between, and a segment that fails holds up no other. */
+    /**
+     * Prunes or replaces the segments with erased payloads. Uploads run in between, and a segment that fails holds up
+     * no other.
+     */
     public Future<?> sweep(LiveStream stream, Erasure erasure) {
         return uploads.call(() -> {
                     tier.upload.now(shard.sources(stream));
@@ -426,7 +447,10 @@ public final class TierSync {
         return this;
     }
 
-    /** Uploads a stream's record for a client who waits. Completes in any case after some seconds, and a later beat tries again. */
+    /**
+     * Uploads a stream's record for a waiting client. Completes after some seconds at the latest, and a later round
+     * retries.
+     */
     public Future<Void> uploadRecord(LiveStream stream) {
         if (!figures().isReached()) {
             return Future.succeededFuture();
@@ -461,7 +485,7 @@ public final class TierSync {
         });
     }
 
-    /** Deletes the tombstones of a shard that are older than some time, if a look at them is due. */
+    /** Deletes a shard's tombstones that are older than {@code keptMs}, if a check of them is due. */
     public Future<?> sweepTombstones(long keptMs) {
         return !figures().isReached()
                 ? Future.succeededFuture()
@@ -475,14 +499,14 @@ public final class TierSync {
         return deleted.containsKey(stream);
     }
 
-    /** Has the rest of a deleted stream removed with one of the next beats. */
+    /** Queues the rest of a deleted stream for removal in one of the next rounds. */
     public void purgeLater(StreamId stream, int stripes) {
         deleted.put(stream, stripes);
     }
 
     /**
-     * Stores the tombstone of a deleted stream in the tier, so that the deletion outlasts a lost disk, or a Redis that comes back older.
-     * Completes in any case after some seconds, and a later beat tries again.
+     * Stores the tombstone of a deleted stream in the tier, so that the deletion survives a lost disk, or a Redis that
+     * goes back. Completes after some seconds at the latest, and a later round retries.
      */
     public Future<Void> bury(StreamId stream) {
         unburied.add(stream);
@@ -495,7 +519,10 @@ public final class TierSync {
         return briefly(buried);
     }
 
-    /** Removes deleted streams from Redis and from the tier. The tombstone goes last, so the next server can finish this. */
+    /**
+     * Removes deleted streams from Redis and from the tier. The tombstone is removed last, so that the next server can
+     * finish the job.
+     */
     private Future<Void> purge() {
         List<StreamId> some = deleted.keySet().stream().limit(BEAT_PURGES_MAX).toList();
         if (some.isEmpty()) {
@@ -545,7 +572,10 @@ public final class TierSync {
         }
     }
 
-    /** Has a bucket tried until nothing is missing. A server that has its data runs in any case, so the findings go to log and health. */
+    /**
+     * Makes the rounds test a bucket until it supports all requests. A server that has its data runs in any case, so
+     * the findings go to log and health.
+     */
     public void tryStoreWithBeats() {
         untried = url.directory() == null;
     }
@@ -594,14 +624,16 @@ public final class TierSync {
                 : Future.failedFuture("the tier doesn't answer: " + warning());
     }
 
-    /** Uploads folded events for a client who waits. Fails with a {@link Problem} if the tier doesn't take them. */
+    /**
+     * Uploads folded events for a waiting client. Fails with a {@link Problem} if the tier doesn't accept them in time.
+     */
     public Future<Void> keep(LiveStream stream, Position through) {
         return keep(stream, through, clock.monotonicNs());
     }
 
     private Future<Void> keep(LiveStream stream, Position through, long sinceNs) {
         BooleanSupplier awaited = () -> clock.monotonicNs() - sinceNs < AWAITED_NS && !stream.isDeleted();
-        // A new head has no event yet, but its record must be there before any other member.
+        // The new head of a spread stream has no event yet, but its record must be in the tier before any other member.
         BooleanSupplier kept = () -> Membership.NEW_HEAD.equals(stream.membership())
                 ? has(stream.id(), through)
                 : !safe.of(stream.id()).isBefore(through);
