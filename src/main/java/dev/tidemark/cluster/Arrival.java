@@ -3,8 +3,9 @@ package dev.tidemark.cluster;
 import java.util.Map;
 
 /**
- * Tells a rolling update whether this node has had its share of the shards. That stays true afterwards, so no later fault takes the node out
- * of service. Written on the node's event loop; any thread reads.
+ * Decides if a newly started node has received its share of the shards, so that a rolling update may continue. Once
+ * reached, that state is final, so no later fault takes the node out of service. Written on the node's event loop; any
+ * thread reads.
  */
 final class Arrival {
     private final String me;
@@ -21,7 +22,7 @@ final class Arrival {
     }
 
     /**
-     * Called until the arrival is over.
+     * Checks the node's progress. Called repeatedly until {@link #isOver} is true.
      *
      * @param served number of shards that this node serves
      * @param isInterim true if one of them lacks its archives
@@ -42,7 +43,8 @@ final class Arrival {
             missing = "the node is fetching the archives of its shards";
         }
         isOver = missing.isEmpty();
-        // If all nodes are new, a fault would keep all of them out of service.
+        // Count as available if no established node accepts shards. Otherwise one fault would keep all new nodes out of
+        // service.
         boolean isNeeded = served > 0
                 && others.values().stream()
                         .noneMatch(line -> line.accepting() && line.phase() == NodeLine.Phase.SERVING);

@@ -16,12 +16,16 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Begins a newer stored format in a cluster, once all living nodes read it. The marks in the shards' folders keep an older node that was only
- * paused from getting a shard back. The mark of the whole tier keeps older nodes from joining. It comes last, and so proves the others.
+ * Switches a cluster to a newer stored format, once all living nodes can read it. A marker in each shard's folder keeps
+ * an older node that was only paused from getting a shard back. A marker for the whole tier keeps older nodes from
+ * joining. That one is written last, so its presence proves the others.
  */
 public final class ClusterFormat implements FormatGate {
     private static final Logger LOG = LoggerFactory.getLogger(ClusterFormat.class);
-    /** Shards move one by one after a node has joined. So many looks may pass until one finds all of them served. */
+    /**
+     * Most checks while waiting until all shards are served. The wait may be long, because shards move one by one after
+     * a node has joined.
+     */
     private static final int LOOKS_MAX = 100;
 
     private static final long LOOK_MS = 50;
@@ -40,12 +44,12 @@ public final class ClusterFormat implements FormatGate {
         scratch = data.resolve("format.part");
     }
 
-    /** Names the node whose view of the cluster counts. Comes before any shard starts. */
+    /** Sets the node whose view of the cluster is checked. Call this before any shard starts. */
     public void seenBy(Node own) {
         node = own;
     }
 
-    /** The format of the cluster's data. Blocks. */
+    /** Reads the format of the cluster's data from the tier. Blocks. */
     int stored() throws IOException {
         ObjectStore tier = machine.store(StoreUrl.parse(tierUrl));
         if (tier.list("cluster/").isEmpty()) {
@@ -63,7 +67,10 @@ public final class ClusterFormat implements FormatGate {
         return marks.begin(format).recover(failure -> awaitOwners(format, looksLeft, failure));
     }
 
-    /** Tries again once all shards are served, if only that was missing. A failure of the tier has a cause. */
+    /**
+     * Retries once all shards are served, if an unserved shard was the only obstacle. A failure of the tier, which has
+     * a cause attached, isn't retried.
+     */
     private Future<Void> awaitOwners(int format, int looksLeft, Throwable failure) {
         if (looksLeft == 0
                 || !(failure instanceof Problem refused && refused.kind().retryable())
@@ -79,7 +86,7 @@ public final class ClusterFormat implements FormatGate {
                                 : awaitOwners(format, looksLeft - 1, failure));
     }
 
-    /** Blocks. */
+    /** Checks the nodes, and writes the markers. Blocks. */
     private void mark(int format) throws IOException {
         ObjectStore tier = machine.store(StoreUrl.parse(tierUrl));
         if (FormatMark.of(tier) >= format) {

@@ -15,10 +15,12 @@ import java.util.UUID;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Binds a tier and a Redis to one cluster. Two clusters in one tier would overwrite each other's history, and with another number of shards no
- * stream would be found. The tier has claims as <code>cluster/&lt;random&gt;.json</code>, and Redis has the id of one. There are several if
- * nodes began together, or if Redis has had several addresses. Redis is read first and written last, so it never has an id before the tier.
- * Calls block.
+ * Binds a tier and a Redis to one cluster. Two clusters in one tier would overwrite each other's history, and with
+ * another number of shards no stream would be found.
+ *
+ * <p>The tier holds the cluster's claims as <code>cluster/&lt;random&gt;.json</code>, and Redis holds the id of one.
+ * There are several claims if nodes first started at the same time, or if Redis has had several addresses. Redis is
+ * read first and written last, so it never has an id that the tier lacks. Calls block.
  */
 public final class ClusterIdentity {
     private static final String FOLDER = "cluster/";
@@ -31,13 +33,16 @@ public final class ClusterIdentity {
 
     private final Claim node;
 
-    /** True if the tier is the copy of a single server's or of a backup, and still says so. */
+    /**
+     * True if the tier has an {@link InitNote}: it was copied from a single server or a backup, and no node has used it
+     * yet.
+     */
     private final boolean hasNote;
 
-    /** True if that note tells of a backup. Restored data is new, as in a single server. */
+    /** True if the tier was restored from a backup. Restored data counts as new, as in a single server. */
     private final boolean isRestored;
 
-    /** The cluster's id; empty if the node begins anew. */
+    /** The cluster's id; empty if this node must create a new one. */
     private final String id;
 
     /**
@@ -51,8 +56,9 @@ public final class ClusterIdentity {
     public record Claim(String id, String name, int shards, String redis) {}
 
     /**
-     * Admits a node, without writing anything.
+     * Checks that a node may use this tier, without writing anything.
      *
+     * @param moves true if the operator has confirmed that an empty Redis replaces the old one
      * @param moves true if the operator says that an empty Redis takes the place of the old one
      * @throws IllegalStateException naming the setting that doesn't fit
      */
@@ -83,7 +89,7 @@ public final class ClusterIdentity {
         }
     }
 
-    /** Another node may remove the note between our listing and our reading. */
+    /** Reads with retries, because another node may remove the {@link InitNote} between the listing and the read. */
     private @Nullable InitNote readAgainIfChanged() throws IOException {
         for (int reads = 1; ; reads++) {
             try {
@@ -96,7 +102,7 @@ public final class ClusterIdentity {
         }
     }
 
-    /** Reads the claims, and gives the note of a copy; null if there is none. */
+    /** Reads the claims, and returns the {@link InitNote}; null if there is none. */
     private @Nullable InitNote read() throws IOException {
         InitNote note = null;
         claims.clear();
@@ -131,13 +137,19 @@ public final class ClusterIdentity {
         }
     }
 
-    /** A format that each release that has written the cluster's data knows. The features up to that format are on by default. */
+    /**
+     * Returns a format that is known to every release that has written the cluster's data. The features up to that
+     * format are on by default.
+     */
     public int beganWith() {
         boolean isNew = claims.isEmpty() && (!hasNote || isRestored);
         return isNew ? StoredFormat.LONG_FILES : claimedBegin;
     }
 
-    /** Stores the node's claim unless it is there, and returns the id for Redis. A new Redis ends the claims of the old one. */
+    /**
+     * Stores the node's claim if it is missing, and returns the id to write to Redis. With a new Redis, the claims of
+     * the old one are deleted.
+     */
     public String store(Path data) throws IOException {
         String ours = id.isEmpty() ? UUID.randomUUID().toString() : id;
         if (!claims.containsValue(new Claim(ours, node.name, node.shards, node.redis))) {

@@ -19,17 +19,20 @@ import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/** The judgements about a cluster at one moment: its problems, whether it is settled, and which node may be drained or stopped. Pure. */
+/**
+ * Evaluates a cluster at one moment: its problems, whether its shards have stopped moving, and which node may be
+ * drained or stopped. No I/O.
+ */
 final class ClusterStatus {
     private final ClusterView view;
     private final List<NodeStatus> nodes;
     private final TierLook tier;
 
     /**
-     * The result of the asking node's own look into the tier.
+     * The result of a test read of the tier, by the node that reports the status.
      *
-     * @param format the tier's; null if it can't be read
-     * @param trouble empty if it can
+     * @param format the tier's format; null if the tier can't be read
+     * @param trouble the error; empty if the tier can be read
      */
     record TierLook(@Nullable Integer format, String trouble) {}
 
@@ -40,7 +43,7 @@ final class ClusterStatus {
         this.tier = tier;
     }
 
-    /** The node with that id, or the living one with that name. */
+    /** Finds the node with that id, or the living one with that name. */
     NodeStatus find(String name) {
         List<NodeStatus> found = nodes.stream()
                 .filter(node ->
@@ -105,7 +108,7 @@ final class ClusterStatus {
                 .toArray(String[]::new));
     }
 
-    /** Names the shards that wait, and the reasons; empty if none waits. */
+    /** Describes which shards wait, and for what; empty if none waits. */
     static String waiting(int shards, IntFunction<String> awaited) {
         return IntStream.range(0, shards)
                 .boxed()
@@ -121,7 +124,7 @@ final class ClusterStatus {
         return IntStream.range(0, view.shards()).filter(which).boxed().toList();
     }
 
-    // ---- judgements; each is a sentence, or empty
+    // ---- findings; each is a sentence, or empty if all is well
 
     private String redisTrouble() {
         return view.unheardMs() == 0
@@ -143,7 +146,7 @@ final class ClusterStatus {
                 .orElse("");
     }
 
-    /** Explains why object storage still counts as unreachable, though the asking node has just read from it. */
+    /** Explains why object storage still counts as unreachable, although this node has just read from it. */
     private String nextUploads() {
         List<Integer> failing = shards(shard -> {
             Health.Lags lags = lags(shard);
@@ -153,7 +156,7 @@ final class ClusterStatus {
                 + " have failed, and are repeated within " + ClusterTier.UPLOAD_PAUSE_SECONDS_MAX + " s";
     }
 
-    /** The reason why shards are still to move. */
+    /** The reason why shards are still to move; empty if the cluster is settled. */
     String unsettled() {
         List<Integer> unserved = shards(shard -> owner(shard) == null && !isMoving(shard));
         List<Integer> interim = shards(this::isInterim);
@@ -174,7 +177,10 @@ final class ClusterStatus {
                 : node.name() + " is " + node.state().text() + ", and still has the shards " + node.shards();
     }
 
-    /** Drains that were asked for at the same moment may all be accepted. The shards stay where they are, so they count as settled. */
+    /**
+     * Reports draining nodes whose shards no node can take, as after simultaneous drains of all nodes. These shards
+     * stay where they are, so they count as settled.
+     */
     private String stuckDrains() {
         String draining = nodes.stream()
                 .filter(node -> node.state() == State.DRAINING)
@@ -214,7 +220,7 @@ final class ClusterStatus {
         return first(whyUnreachable(node), whyStuck(node));
     }
 
-    /** The reason why a node can't be told to begin or end a drain. */
+    /** The reason why a node can't receive the request to begin or end a drain. */
     static String whyUnreachable(NodeStatus node) {
         return switch (node.contact()) {
             case REPORTED -> "";
@@ -223,7 +229,10 @@ final class ClusterStatus {
         };
     }
 
-    /** The reason why a node should keep running. A drained one too stays while it couldn't start again, or is all that is left. */
+    /**
+     * The reason why a node should keep running. Even a drained node should, while it couldn't start again or no other
+     * node can take shards.
+     */
     private String whyNoStop(NodeStatus node) {
         if (node.isGone()) {
             boolean saysItServes =

@@ -6,7 +6,7 @@ import java.util.List;
  * The cluster's table as one node knows it, for operators.
  *
  * @param me id of that node
- * @param unheardMs time since Redis last answered that node; 0 while Redis answers in time
+ * @param unheardMs time since Redis last responded to that node; 0 while Redis responds in time
  */
 record ClusterView(String me, int shards, List<Member> members, long unheardMs) {
     /**
@@ -15,7 +15,7 @@ record ClusterView(String me, int shards, List<Member> members, long unheardMs) 
      * @param isDead true if others may take its shards
      */
     record Member(String id, NodeLine line, boolean isDead) {
-        /** {@code cluster.node}: the id without the end that {@link Node#newId} has added. */
+        /** The value of {@code cluster.node}: the id without the suffix that {@link Node#newId} has added. */
         String name() {
             return id.replaceFirst("-[0-9a-f]{8}$", "");
         }

@@ -6,20 +6,23 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 
 /**
- * The shards whose newest events may be lost, although nothing in Redis shows it. If Redis comes back older, an owner that lives uploads what
- * Redis lacks. An owner that dies with it leaves no trace. But the other nodes saw the heartbeats go back, and so its successor can announce a
- * gap. Each node tells its doubts in its line, for nodes that have started since. Owned by the node's event loop.
+ * Tracks the shards whose newest events may be lost, although nothing in Redis shows it.
+ *
+ * <p>If Redis comes back with older data, a living owner uploads the events that Redis lacks. An owner that dies
+ * together with Redis leaves no trace of them. But the other nodes see the heartbeats in the table go back, so the next
+ * owner can report a gap. Each node lists the shards that it suspects in its {@link NodeLine}, for nodes that have
+ * started since. Owned by the node's event loop.
  */
 final class Doubts {
-    /** Time in which an owner that lives has reconnected to an older Redis, and has marked its losses there. */
+    /** Time that a living owner needs to reconnect to an older Redis, and to record its losses there. */
     private static final long MARKED_MS = 5_000;
 
     private final Members members;
     private final Owners owners;
-    /** Each shard with the epoch of the owner that fell silent. */
+    /** The suspected shards, each with the epoch of the owner that fell silent. */
     private final SortedMap<Integer, Long> doubted = new TreeMap<>();
 
-    /** Each shard with the last owner on this node that Redis has forgotten. */
+    /** For each shard, the last owner on this node that Redis has forgotten. */
     private final Map<Integer, Owner> forgotten = new TreeMap<>();
 
     Doubts(Members members, Owners owners) {
@@ -27,7 +30,10 @@ final class Doubts {
         this.owners = owners;
     }
 
-    /** A doubt lasts until the shard is served again: by its owner, or by a successor that has announced the gap. */
+    /**
+     * Updates the suspected shards. A shard stays suspected until it is served again: by its owner, or by a successor
+     * that has reported the gap.
+     */
     void look() {
         for (int shard = 0; shard < owners.count(); shard++) {
             Owner owner = owners.of(shard);
@@ -38,7 +44,8 @@ final class Doubts {
             } else if (owner.epoch() > 0
                     && !members.isNew(owner.node())
                     && members.wentBackWithin(owner.node(), MARKED_MS)) {
-                // On an empty Redis a new node begins with epoch 1, so it never counts as the owner here.
+                // On an empty Redis, a new node starts with epoch 1. It never counts as the owner here, so check for it
+                // separately.
                 if (members.newcomerServes(shard)) {
                     doubted.remove(shard);
                 } else {
@@ -48,18 +55,21 @@ final class Doubts {
         }
     }
 
-    /** Doubts a shard whose interim owner on this node Redis has forgotten. Without a claim in the tier, that owner has left no trace. */
+    /**
+     * Suspects a shard because Redis has forgotten its interim owner on this node. Without a claim in the tier, that
+     * owner has left no trace.
+     */
     void forgotten(int shard, Owner owner) {
         forgotten.put(shard, owner);
         doubted.put(shard, owner.epoch());
     }
 
-    /** The doubts of this node, for its line. */
+    /** The shards that this node suspects, for its line. */
     SortedMap<Integer, Long> own() {
         return new TreeMap<>(doubted);
     }
 
-    /** True if any node doubts a shard. */
+    /** True if any node suspects a loss in the shard. */
     boolean has(int shard) {
         return doubted.containsKey(shard)
                 || members.present().values().stream()

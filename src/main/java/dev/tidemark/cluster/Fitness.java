@@ -4,18 +4,22 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Decides whether this node should have shards. With a full disk it would fill the Redis of all nodes. With a wrong clock it would give ids
- * of the future, and prune too early. Redis's clock is the one that all nodes can see. Written on the node's event loop; any thread reads.
+ * Decides if this node is fit to own shards. A node with a full disk would fill the Redis of all nodes. A node with a
+ * wrong clock would assign ids of the future, and prune too early. The clock is compared with Redis's, which all nodes
+ * can see. Written on the node's event loop; any thread reads.
  */
 final class Fitness {
     private static final Logger LOG = LoggerFactory.getLogger(Fitness.class);
 
     private static final long WARNING_SKEW_MS = 1_000;
 
-    /** As far as ids may be ahead of the clock after a take-over anyway. */
+    /** Greatest accepted clock skew. After a take-over, ids may be this far ahead of the clock anyway. */
     private static final long SKEW_MS_MAX = 5_000;
 
-    /** Time for which a fault still counts. A disk has room again once a shard has left, and shards shouldn't go back and forth. */
+    /**
+     * Time for which a node stays unfit after its fault has ended. A disk has room again once a shard has left, and
+     * shards shouldn't move back and forth.
+     */
     private static final long RECOVERY_MS = 30_000;
 
     private long faultMs;
@@ -23,10 +27,10 @@ final class Fitness {
     private volatile String skew = "";
 
     /**
-     * Takes the findings of a heartbeat.
+     * Updates the state after a heartbeat.
      *
      * @param trouble see {@link ShardHost#trouble}
-     * @param skewMs least distance between our clock and Redis's
+     * @param skewMs lower bound of the difference between this node's clock and Redis's
      */
     void look(String trouble, long skewMs, long nowMs) {
         skew = skewMs > WARNING_SKEW_MS ? "its clock differs from Redis's by " + skewMs + " ms" : "";

@@ -11,8 +11,9 @@ import io.vertx.core.internal.VertxInternal;
 import java.util.function.Supplier;
 
 /**
- * An event loop for a node's heartbeats alone. Behind the work of shards and clients, the heartbeats of a busy node would come so late that
- * others take it for dead. The loop has a Vert.x instance of its own, because one instance deals all its loops out in turn.
+ * An event loop that runs only a node's heartbeats. On a loop shared with shards and clients, a busy node's heartbeats
+ * would be so late that others would consider it dead. The loop has a Vert.x instance of its own, because an instance
+ * assigns work to all its loops in rotation.
  *
  * @param vertx the instance of the heartbeats
  * @param main the instance of everything else
@@ -30,7 +31,7 @@ public record HeartbeatThread(Vertx vertx, Vertx main, EventLoop loop, Probe pro
         return ((VertxInternal) vertx).createEventLoopContext();
     }
 
-    /** The probe for callers on the main instance. */
+    /** Returns a probe that callers on the main instance can use. */
     public Probe probeForShards() {
         return url -> {
             Promise<Boolean> refuses = CallerContext.of(main).promise();
@@ -39,7 +40,10 @@ public record HeartbeatThread(Vertx vertx, Vertx main, EventLoop loop, Probe pro
         };
     }
 
-    /** A host that can be called on this thread. It works on an event loop of the main instance, and answers here. */
+    /**
+     * Wraps a host so that the heartbeat thread can call it. The work runs on an event loop of the main instance, and
+     * the results come back on the heartbeat thread.
+     */
     public ShardHost calling(ShardHost host) {
         Context there = newContext(main);
         return new ShardHost() {

@@ -36,12 +36,15 @@ public final class HostedShard {
         takeOver = new TakeOver(machine, options, epoch, steps, probe::refuses);
     }
 
-    /** Does all of the start that others don't see. Neither start nor stop may begin before this has ended. */
+    /**
+     * Runs the part of the start that other nodes can't see, such as copying from the tier. Neither start nor stop may
+     * begin before this has ended.
+     */
     public Future<Void> prepare() {
         return lock().compose(data -> takeOver.prepare(data, false));
     }
 
-    /** The same, to replace an interim owner on this node. */
+    /** Like {@link #prepare}, for an owner that replaces an interim owner on this node. */
     Future<Void> prepareAfterInterim() {
         return lock().compose(data -> takeOver.prepare(data, true));
     }
@@ -74,7 +77,8 @@ public final class HostedShard {
                 .map(shard -> {
                     running = shard;
                     shard.beginWork();
-                    // The next owner does the rest, and subscribers mustn't wait for an upload.
+                    // At a stop, end uploads and reads first. The next owner uploads the rest, and subscribers mustn't
+                    // wait for that.
                     steps.undoBy(() -> {
                         shard.endUploads();
                         shard.endReads();
@@ -102,9 +106,9 @@ public final class HostedShard {
     }
 
     /**
-     * Leaves the streams to the next owner, if the shard has started.
+     * Hands the streams over to the next owner, if the shard has started.
      *
-     * @param inOrder false if another node has them already
+     * @param inOrder true for an orderly hand-over; false if another node owns the streams already
      */
     public Future<Void> leave(boolean inOrder) {
         Shard shard = running;
@@ -117,10 +121,12 @@ public final class HostedShard {
         });
     }
 
-    /** Takes the place of {@link #leave} if no other node takes the streams, and stops the shard too. */
+    /**
+     * Used instead of {@link #leave} if no other node takes the streams. Saves them to the tier, and stops the shard.
+     */
     Future<Void> leaveLast(long timeoutMs) {
         Promise<Void> left = Promise.promise();
-        // As the first step of the stop, when lifetimes and other work of the shard change nothing any more.
+        // Save as the first step of the stop, when lifetimes and other background work change nothing any more.
         shard().endCopying();
         steps.undoBy(() -> shard().lastOwner()
                 .save(timeoutMs)

@@ -15,20 +15,27 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The shards whose servers are on this node. A server isn't stopped while it starts, and isn't started while it stops. No epoch is started
- * twice, so a server that comes back never looks like its predecessor. Owned by the node's event loop.
+ * The life cycles of the shards on this node. The running instance of a shard is called its <i>server</i>. A server
+ * isn't stopped while it starts, and isn't started while it stops. No epoch is started twice, so a new server never
+ * looks like its predecessor. Owned by the node's event loop.
  */
 final class HostedShards {
     private static final Logger LOG = LoggerFactory.getLogger(HostedShards.class);
     /** Time after a failed start in which the node accepts no shards. */
     private static final long CLOSED_MS_MIN = 2_000;
-    /** That time doubles up to this one with each prepared start that fails, because each took a shard from a node that served it well. */
+    /**
+     * Limit for that time. It doubles with each prepared start that fails, because each of these took a shard from a
+     * node that served it well.
+     */
     private static final long CLOSED_MS_MAX = 60_000;
     /** Pause after a failed start, before the shard gets its next epoch. */
     private static final long START_AGAIN_MS = 500;
-    /** That pause doubles up to this one while the node stays with an old primary, which only an operator or a failover ends. */
+    /**
+     * Limit for the pause after a failed start. The pause doubles while the node is connected to an outdated primary of
+     * Redis, which only an operator or a failover ends.
+     */
     private static final long START_AGAIN_MS_MAX = 8_000;
-    /** Time for which a flush counts. */
+    /** Time for which a finished flush counts as recent. */
     private static final long FLUSHED_MS = 5_000;
     /** Pause after a preparation that failed. */
     private static final long PREPARE_AGAIN_MS = 1_000;
@@ -41,7 +48,10 @@ final class HostedShards {
     private final SortedMap<Integer, Hosted> shards = new TreeMap<>();
     private final Map<Integer, Long> startedEpochs = new HashMap<>();
 
-    /** Shards that are about to leave, with the end of their last flush; {@link Long#MAX_VALUE} while that is under way. */
+    /**
+     * Shards that are about to leave, each with the end time of its last flush; {@link Long#MAX_VALUE} while the flush
+     * runs.
+     */
     private final Map<Integer, Long> flushedMs = new HashMap<>();
 
     private final Set<Integer> preparing = new HashSet<>();
@@ -52,10 +62,10 @@ final class HostedShards {
     /** Shards in the pause after a failed start. */
     private final Set<Integer> pausing = new HashSet<>();
 
-    /** The last pause of each shard that has left this node's primary. */
+    /** The last pause of each shard whose start failed because it has left this node's primary of Redis. */
     private final Map<Integer, Long> backoffMs = new HashMap<>();
 
-    /** The last failure of a start, in words. */
+    /** A description of the last failed start. */
     private String failure = "";
 
     private long closedMs = CLOSED_MS_MIN;
@@ -99,7 +109,7 @@ final class HostedShards {
         return shards.values().stream().allMatch(hosted -> hosted.stage == Stage.SERVING);
     }
 
-    /** Number of servers that start, and neither are stuck nor wait for the tier. */
+    /** Number of starting servers, without those that are stuck or wait for the tier. */
     long starting() {
         return shards.entrySet().stream()
                 .filter(shard -> !host.waitsForTier(shard.getKey()))
@@ -119,12 +129,15 @@ final class HostedShards {
         return nowMs() - failedMs < closedMs || pausing.stream().anyMatch(this::backsOff);
     }
 
-    /** True during the pause of a shard that has left this node's primary. */
+    /** True while a shard pauses after a start that failed because the shard has left this node's primary of Redis. */
     boolean backsOff(int shard) {
         return pausing.contains(shard) && backoffMs.containsKey(shard);
     }
 
-    /** The reason why the last start failed, while that keeps shards from this node or the next start is under way; else empty. */
+    /**
+     * The reason why the last start failed, while that keeps shards from this node or the next start is running;
+     * otherwise empty.
+     */
     String failure() {
         if (!failedLately() && isCalm()) {
             failure = "";
@@ -157,7 +170,10 @@ final class HostedShards {
         return changing;
     }
 
-    /** True if a served shard has just been flushed, as far as that was possible. Otherwise begins that. */
+    /**
+     * Returns true if a flush of a served shard has ended recently, even without success. Otherwise starts one, unless
+     * one is running.
+     */
     boolean flush(int shard) {
         Long endedMs = flushedMs.get(shard);
         if (endedMs != null && endedMs > nowMs() - FLUSHED_MS) {
@@ -207,7 +223,7 @@ final class HostedShards {
         return !has(shard) && epoch > startedEpochs.getOrDefault(shard, 0L);
     }
 
-    /** True if the shard's server under this epoch has ended or failed, and the next one is due. */
+    /** True if the shard's server under this epoch has ended or failed, so that the shard needs the next epoch. */
     boolean isSpent(int shard, long epoch) {
         return !has(shard) && !canStart(shard, epoch) && !pausing.contains(shard);
     }
@@ -261,7 +277,7 @@ final class HostedShards {
     /**
      * Stops the server of a served shard.
      *
-     * @param next done after that, while the shard still counts as one that stops
+     * @param next runs after the stop, while the shard still counts as stopping
      */
     void stop(int shard, boolean inOrder, Supplier<Future<Void>> next) {
         stop(shard, () -> host.stop(shard, inOrder), next);
@@ -274,7 +290,7 @@ final class HostedShards {
 
     private void stop(int shard, Supplier<Future<Void>> stop, Supplier<Future<Void>> next) {
         enter(shard, serving().getOrDefault(shard, 0L), Stage.STOPPING);
-        // Requests must go elsewhere before the server refuses them.
+        // Route requests elsewhere before the server begins to refuse them.
         onStop.run();
         stop.get()
                 .onFailure(error -> LOG.warn("shard {} didn't stop in order", shard, error))

@@ -35,29 +35,35 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The shards that this node has. Each runs in a deployment of its own, whose end takes its timers and threads along.
- * Owned by one event loop; any thread may ask for
- * {@link #progress}, {@link #isFenced} and {@link #trouble}.
+ * Implements {@link ShardHost}: prepares, starts and stops the shards of this node. Each shard runs in a Vert.x
+ * deployment of its own, so that undeploying it ends its timers and threads. Owned by one event loop; any thread may
+ * call {@link #progress}, {@link #isFenced} and {@link #trouble}.
  */
 public final class LocalShards implements ShardHost {
     private static final Logger LOG = LoggerFactory.getLogger(LocalShards.class);
     private static final int FLUSH_SECONDS_MAX = 3;
 
-    /** Pause before a move begins. The shard that moved last opens its streams meanwhile, and its clients wait for that. */
+    /**
+     * Pause before a move begins. It leaves time for the previously moved shard to open its streams, which its clients
+     * are waiting for.
+     */
     private static final long REST_MS = 300;
 
     private static final long PREPARED_MS_MAX = 60_000;
     private static final long FETCH_AGAIN_MS = 1_000;
-    /** Time for which a start that has failed for want of the tier still counts as waiting. The next one has begun to wait by then. */
+    /**
+     * Time for which a shard still counts as waiting for the tier, after its start has failed for that reason. By then
+     * the next start is waiting.
+     */
     private static final long WAITING_MS = 5_000;
     /** Time for the last folds and uploads if earlier steps have used up {@code shutdown_timeout}. */
     private static final long LAST_FOLD_MS_MIN = 1_000;
 
-    /** The things that the process decides for its shards. */
+    /** The configuration and wiring that the process supplies for its shards. */
     public interface Settings {
         ShardOptions options(int shard, long epoch);
 
-        /** The checks and metrics of a shard that has started. */
+        /** Builds the checks and metrics of a shard that has started. */
         Health health(HostedShard started);
 
         long shutdownTimeoutMs();
@@ -80,23 +86,23 @@ public final class LocalShards implements ShardHost {
     /** The servers that take requests. Any thread reads. */
     private final Map<Integer, Backend> served = new ConcurrentHashMap<>();
 
-    /** The same servers, for calls. Any thread reads. */
+    /** The served shards, as targets of calls between nodes. Any thread reads. */
     private final Map<Integer, ServedShard> called = new ConcurrentHashMap<>();
 
-    /** All shards of the cluster; null if the shards here take no calls. */
+    /** The access to all shards of the cluster; null if the shards here take no calls. */
     private volatile @Nullable Joined cluster;
 
     private record Joined(SpreadPorts ports, Reads reads) {}
 
-    /** The last time at which a start of each shard has failed for want of the tier. Any thread reads. */
+    /** The last time at which each shard's start failed because the tier was unreachable. Any thread reads. */
     private final Map<Integer, Long> gaveUpNs = new ConcurrentHashMap<>();
 
-    /** The shards whose last start has found that they have left this node's primary. */
+    /** The shards whose last start failed because they have left this node's primary of Redis. */
     private final Set<Integer> leftPrimary = ConcurrentHashMap.newKeySet();
 
     private volatile Probe probe = Probe.NONE;
 
-    /** The last stop of each shard's server, maybe still under way. */
+    /** The last stop of each shard's server, which may still be running. */
     private final Map<Integer, Future<Void>> stops = new ConcurrentHashMap<>();
 
     /**
@@ -122,7 +128,7 @@ public final class LocalShards implements ShardHost {
         private Future<Void> prepared = Future.succeededFuture();
 
         private boolean started;
-        /** Number of preparations that were asked for. Only the timer of the last one counts. */
+        /** Number of requested preparations. Only the timer of the last one applies. */
         private int preparations;
         /** Time at which the files were last brought up to date with the tier. */
         private volatile long copiedNs = clock.monotonicNs();
@@ -139,7 +145,7 @@ public final class LocalShards implements ShardHost {
             server = new HostedShard(machine, options, epoch, probe);
         }
 
-        /** Calls the server inside its deployment. The answer comes on the caller's context. */
+        /** Calls the server inside its deployment. The result comes on the caller's context. */
         Future<Void> call(Function<HostedShard, Future<Void>> task) {
             Promise<Void> done = CallerContext.of(vertx).promise();
             context.runOnContext(here -> task.apply(server).onComplete(done));
@@ -160,12 +166,15 @@ public final class LocalShards implements ShardHost {
         return Collections.unmodifiableMap(called);
     }
 
-    /** Lets the shards take calls, and call the others. Comes before any shard starts. */
+    /** Lets the shards take calls, and call other shards. Call this before any shard starts. */
     public void join(SpreadPorts all, Reads reads) {
         cluster = new Joined(all, reads);
     }
 
-    /** Lets a start find out that the last owner's process has ended. Comes before any shard starts. */
+    /**
+     * Sets the probe by which a start finds out that the last owner's process has ended. Call this before any shard
+     * starts.
+     */
     public void probeWith(Probe onCallersContext) {
         probe = onCallersContext;
     }
@@ -207,7 +216,8 @@ public final class LocalShards implements ShardHost {
         }
         Deployed fresh = new Deployed(settings.options(number, epoch), epoch);
         Future<Void> vacated = stops.getOrDefault(number, fresh.prepared);
-        // An earlier process may have had the same epoch, if Redis has lost the table since.
+        // Clear the directory, because an earlier process may have had the same epoch if Redis has lost the table
+        // since.
         fresh.prepared = vacated.transform(ended -> directories.remove(fresh.data));
         shards.put(number, fresh);
         return fresh;
@@ -237,7 +247,10 @@ public final class LocalShards implements ShardHost {
         });
     }
 
-    /** Time after which a preparation is thrown away. Its shard has gone to another node then, or stays where it was. */
+    /**
+     * Time after which an unused preparation is discarded. By then its shard has gone to another node, or stays where
+     * it was.
+     */
     private long preparedMs(long ageMs) {
         return Math.max(1, Math.min(PREPARED_MS_MAX, directories.keptMs() - ageMs));
     }
@@ -265,7 +278,7 @@ public final class LocalShards implements ShardHost {
                         .eventually(() -> before));
     }
 
-    /** Fetches the archives for the server that replaces an interim one. Tries again as long as that serves. */
+    /** Fetches the archives for the server that replaces an interim one. Retries as long as the interim server runs. */
     private void prepareSuccessor(int number, Deployed shard) {
         TierWait interim = shard.server.shard().interim().orElse(null);
         if (interim == null || !shard.equals(shards.get(number))) {
@@ -301,7 +314,7 @@ public final class LocalShards implements ShardHost {
         return Objects.requireNonNull(shards.get(number)).isReplaced;
     }
 
-    /** Throws a successor away that hasn't been started. */
+    /** Discards a successor that hasn't been started. */
     private void dropSuccessor(int number, @Nullable Deployed successor) {
         if (successor != null && successors.remove(number, successor)) {
             throwAway(number, successor);
@@ -309,7 +322,7 @@ public final class LocalShards implements ShardHost {
     }
 
     private void ended(int number, Future<Void> end) {
-        // A future of its own, because a composed one would keep the server in memory.
+        // Use a separate future, because a composed one would keep the server in memory.
         Promise<Void> gone = Promise.promise();
         end.onComplete(gone);
         stops.put(number, gone.future());
@@ -321,7 +334,8 @@ public final class LocalShards implements ShardHost {
         Deployed shard = of(number, epoch);
         shard.started = true;
         leftPrimary.remove(number);
-        // A successor was prepared in the deployment of the interim server, which is about to end.
+        // Switch to the caller's context. A successor was prepared in the interim server's deployment, which is about
+        // to end.
         return CallerContext.of(vertx)
                 .here(shard.prepared)
                 .transform(ended -> vertx.deployVerticle(shard))
@@ -351,7 +365,7 @@ public final class LocalShards implements ShardHost {
                         .transform(ended -> Future.failedFuture(failure)));
     }
 
-    /** The result of a start, or a failure if the start makes no progress for a long time. */
+    /** Returns the result of a start, or fails if the start makes no progress for a long time. */
     private Future<Void> unlessStuck(Deployed shard, Future<Void> start) {
         long before = shard.server.progress();
         return start.timeout(STUCK_MS, TimeUnit.MILLISECONDS).recover(failure -> {
@@ -456,7 +470,7 @@ public final class LocalShards implements ShardHost {
         Deployed shard = Objects.requireNonNull(shards.remove(number));
         Future<Void> released = shard.call(leave);
         Future<Void> stopped = released.transform(ended -> shard.call(HostedShard::stop));
-        // No server uses a directory again. One that may have the only copy of events stays until the shard comes back.
+        // No server reuses a directory. Keep it until the shard comes back only if it may have the only copy of events.
         boolean handedOver = inOrder && shard.flushed;
         ended(
                 number,
@@ -466,7 +480,7 @@ public final class LocalShards implements ShardHost {
                                 : Future.succeededFuture()));
         Deployed successor = successors.get(number);
         if (successor != null && shard.isReplaced) {
-            // The successor removes the directories of all others.
+            // The successor must wait for this stop, because it removes the shard's other directories.
             successor.prepared = successor.prepared.eventually(() -> stopped);
             stopped.onComplete(ended -> vertx.setTimer(preparedMs(0), timer -> dropSuccessor(number, successor)));
         } else {
@@ -475,7 +489,7 @@ public final class LocalShards implements ShardHost {
         return inOrder ? released : stopped;
     }
 
-    /** Throws preparations away, and completes once everything that was stopped has ended. */
+    /** Discards all preparations, and completes once all stops have ended. */
     public Future<?> close() {
         successors.forEach(this::dropSuccessor);
         shards.forEach((number, shard) -> {

@@ -11,33 +11,40 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The nodes of the cluster, and which of them live. A node lives if its line in the table changes. It is dead if its line hasn't changed for
- * a while, or sooner if its server refuses connections. A node that was never seen alive is neither. A slow node gets more time: see
- * {@link Pauses}.
+ * The failure detector: it tracks the nodes of the cluster, and which of them are alive. A node is alive if its line in
+ * the table changes. It is dead if its line hasn't changed for a while, or sooner if its port refuses connections. A
+ * node that was never seen alive is neither at first. A slow node gets more time: see {@link Pauses}.
  *
- * <p>All silence is measured in <em>watched time</em>, which stands still while Redis doesn't answer this node. So nobody is dead because
- * Redis was away, or because this process was paused. Owned by the node's event loop.
+ * <p>All silence is measured in <em>watched time</em>, which stands still while Redis doesn't respond to this node. So
+ * no node counts as dead because Redis was unreachable, or because this process was paused. Owned by the node's event
+ * loop.
  */
 final class Members {
-    /** Silence after which a node's server is asked. */
+    /** Silence after which a node's port is probed. */
     private static final long ASKED_MS = 300;
-    /** Silence after which a node is dead if its server refuses connections. */
+    /** Silence after which a node is dead if its port refuses connections. */
     private static final long REFUSING_MS = 500;
-    /** Least time between two refused connections, both of which count. */
+    /** Least time between two refused connections for them to count as two. */
     private static final long APART_MS = 50;
     /** Silence after which the line of a dead node is removed. */
     private static final long REMOVED_MS = 60_000;
 
-    /** Pause between two connections to a node that may be paused. Each stays in the queue of its port, which is finite. */
+    /**
+     * Pause between two probes of a node that may be paused. Each connection stays in the accept queue of its port,
+     * which is finite.
+     */
     private static final long SLEEPER_MS = 2_000;
 
-    /** A node learns something from the answer to one heartbeat, and tells it with the next. */
+    /**
+     * Number of heartbeats that a node needs to pass on news: it learns from the response to one, and reports with the
+     * next.
+     */
     private static final int LINES_TO_TELL = 2;
 
     private final String me;
     private final long deadAfterMs;
     private final SortedMap<String, Seen> nodes = new TreeMap<>();
-    /** The nodes that had a line in the last answer. */
+    /** The nodes that had a line in the last response from Redis. */
     private Set<String> listed = Set.of();
 
     private long watchedMs;
@@ -58,12 +65,14 @@ final class Members {
         private final long sinceMs;
         /** The time of the node's first line. */
         private final long firstMs;
-        /** True if an older line of the node was seen before. */
+        /** True if the line has changed at least once, which shows that the node was alive. */
         private final boolean moves;
         /** True if Redis came back with this line, which is older than the one before. */
         private final boolean old;
 
-        /** Number of further lines until a node that was here before us has told all that it knows. */
+        /**
+         * For a node that joined before this one, the number of further lines until it has reported all that it knows.
+         */
         private final int unheard;
 
         private final Pauses pauses;
@@ -72,8 +81,8 @@ final class Members {
         private long refusedMs = Long.MAX_VALUE;
         private boolean refusedTwice;
 
-        // For a dead node of an older version: the last question to its server, its last connection, and whether it has
-        // refused one.
+        // For a dead node of an older version: the time of the last probe, the time of the last accepted connection,
+        // and whether it has refused one.
         private long askedMs = Long.MIN_VALUE / 2;
         private long acceptedMs = Long.MIN_VALUE / 2;
         private boolean ended;
@@ -95,7 +104,7 @@ final class Members {
     }
 
     /**
-     * Takes the lines of the nodes from an answer of Redis. A line that is missing counts as one that hasn't changed.
+     * Updates the nodes from the table that Redis has returned. A missing line counts as unchanged.
      *
      * @param removed nodes whose lines were removed on purpose, so that their absence is no sign of an older Redis
      */
@@ -113,14 +122,16 @@ final class Members {
                 nodes.put(node, seen);
             }
         });
-        // We never saw the closed line of a node that had no shards, or that left while we were paused.
+        // Forget nodes that left in order without a closed line being seen here: they had no shards, or this node was
+        // paused.
         nodes.entrySet()
                 .removeIf(node -> removed.contains(node.getKey())
                         && !lines.containsKey(node.getKey())
                         && node.getValue().line.accepting());
         nodes.forEach((node, seen) -> {
-            // Older versions don't name the lines that they remove: their own closed one, and those of long
-            // dead nodes, which we may never have seen change.
+            // A vanished line shows that Redis has gone back, with two exceptions. Older versions don't list the lines
+            // that they remove: their own closed one, and those of long dead nodes, which this node may never have seen
+            // change.
             if (!lines.containsKey(node) && seen.moves && !seen.missing && seen.line.accepting() && !isDead(node)) {
                 seen.missing = true;
                 wentBackMs = watchedMs;
@@ -131,7 +142,7 @@ final class Members {
         listed = lines.keySet();
     }
 
-    /** Time since Redis last answered, if that is longer than a node may be silent; else 0. */
+    /** Time since Redis last responded, if that is longer than a node may be silent; otherwise 0. */
     long unheardMs(long nowMs) {
         return joined && nowMs - heardMs >= deadAfterMs ? nowMs - heardMs : 0;
     }
@@ -146,13 +157,13 @@ final class Members {
                 .toList();
     }
 
-    /** True once the nodes that were here before this one have told what they know, or are dead. */
+    /** True once each node that joined before this one has reported what it knows, or is dead. */
     boolean areHeard() {
         return nodes.entrySet().stream()
                 .allMatch(node -> node.getValue().unheard == 0 || node.getKey().equals(me) || isDead(node.getKey()));
     }
 
-    /** Time that has passed while Redis answered. */
+    /** The watched time: milliseconds that have passed while Redis responded. */
     long watchedMs() {
         return watchedMs;
     }
@@ -161,7 +172,7 @@ final class Members {
         return watchedMs - node.sinceMs;
     }
 
-    /** True if the node has stopped for all we know; also if it has no line. */
+    /** True if the node counts as dead. That includes a node without a line. */
     boolean isDead(String node) {
         Seen seen = nodes.get(node);
         return !node.equals(me)
@@ -170,32 +181,35 @@ final class Members {
                         || (seen.refusedTwice && silentMs(seen) >= REFUSING_MS));
     }
 
-    /** True if the node has just given a sign of life. */
+    /** True if the node has recently written a heartbeat. */
     boolean isLiving(String node) {
         Seen seen = nodes.get(node);
         return node.equals(me) || (seen != null && seen.moves && silentMs(seen) < deadAfterMs / 2 && !isDead(node));
     }
 
-    /** Time for which others wait longer for a node, because it is slow; 0 for most nodes. */
+    /** Extra time that a slow node gets before it counts as dead; 0 for most nodes. */
     long graceMs(String node) {
         Seen seen = nodes.get(node);
         return seen == null ? 0 : seen.pauses.patienceMs(watchedMs) - deadAfterMs;
     }
 
-    /** True if a node is writing heartbeats just now. */
+    /**
+     * True if the node's heartbeats are current: the last one is very recent, and Redis hasn't lost or rolled back its
+     * line.
+     */
     boolean isBeating(String node) {
         Seen seen = nodes.get(node);
         return node.equals(me)
                 || (seen != null && seen.moves && !seen.old && !seen.missing && silentMs(seen) < ASKED_MS);
     }
 
-    /** True if a node's first line has just come, so that it can't be told yet whether the node lives. */
+    /** True if a node's first line has only just appeared, so that it isn't known yet if the node is alive. */
     boolean isNew(String node) {
         Seen seen = nodes.get(node);
         return seen != null && !seen.moves && silentMs(seen) < ASKED_MS;
     }
 
-    /** True if the table has lost lines, and a node hasn't lived for {@code ms} since then. */
+    /** True if Redis has lost or rolled back lines, and the node wasn't seen alive at least {@code ms} after that. */
     boolean wentBackWithin(String node, long ms) {
         Seen seen = nodes.get(node);
         return (seen == null ? watchedMs : seen.sinceMs) - wentBackMs < ms;
@@ -221,7 +235,7 @@ final class Members {
         return List.copyOf(nodes.keySet());
     }
 
-    /** Time since a node last said something new. */
+    /** Time since any node's line last changed in more than its heartbeat number. */
     long calmForMs() {
         return watchedMs - newsMs;
     }
@@ -237,7 +251,7 @@ final class Members {
         return present;
     }
 
-    /** Silent nodes whose servers should be asked for a connection. */
+    /** Lists the silent nodes whose ports should be probed. */
     List<String> suspects() {
         List<String> suspects = new ArrayList<>();
         nodes.forEach((node, seen) -> {
@@ -251,7 +265,7 @@ final class Members {
         return suspects;
     }
 
-    /** Notes that a node's server refused a connection. Its next line makes that void. */
+    /** Records that a node's port refused a connection. The node's next line clears this. */
     void refused(String node, long nowMs) {
         Seen seen = nodes.get(node);
         if (seen != null) {
@@ -260,15 +274,15 @@ final class Members {
         }
     }
 
-    /** True if a server of the node refused a connection since its last line. */
+    /** True if the node's port has refused a connection since its last line. */
     boolean isRefusing(String node) {
         Seen seen = nodes.get(node);
         return seen != null && seen.refusedMs != Long.MAX_VALUE;
     }
 
     /**
-     * The lines of dead nodes that read only older formats, and whose processes may only be paused: their addresses haven't refused a
-     * connection, and no other node has them now.
+     * Lists the <i>sleepers</i>: dead nodes that read only older formats, and whose processes may only be paused. Their
+     * ports haven't refused a connection, and no other node has their address now.
      */
     Map<String, NodeLine> sleepers() {
         Map<String, NodeLine> sleepers = new TreeMap<>();
@@ -286,7 +300,7 @@ final class Members {
         return sleepers;
     }
 
-    /** The sleepers whose servers should be asked for a connection now. */
+    /** Lists the sleepers that should be probed now, and records the time. */
     List<String> sleepersToAsk() {
         List<String> due = new ArrayList<>();
         for (String node : sleepers().keySet()) {
@@ -299,7 +313,7 @@ final class Members {
         return due;
     }
 
-    /** Notes that the server of a sleeper has accepted or refused a connection. */
+    /** Records that a sleeper's port has accepted or refused a connection. */
     void sleeperAnswered(String node, boolean accepted) {
         Seen seen = nodes.get(node);
         if (seen != null) {
@@ -308,7 +322,7 @@ final class Members {
         }
     }
 
-    /** Nodes that have been dead for so long that nobody needs their lines. */
+    /** Lists the nodes that have been dead for so long that their lines can be removed. */
     List<String> forgotten() {
         return nodes.entrySet().stream()
                 .filter(node -> isDead(node.getKey()) && silentMs(node.getValue()) >= REMOVED_MS)

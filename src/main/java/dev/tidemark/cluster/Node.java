@@ -25,29 +25,41 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * This process as a node of the cluster. Several times a second it writes its line into the cluster's table, reads the whole table, and
- * decides which shards to take, to start, to stop and to give away.
+ * This process as a node of the cluster. Several times a second it sends a heartbeat, which writes its line into the
+ * cluster's table and reads the whole table. It then decides which shards to take, to start, to stop and to hand over.
  *
- * <p>None of that protects data: a shard's server fences its predecessor in Redis before it serves. Here it is only decided who tries when.
- * Everything happens on the node's event loop; any thread may call.
+ * <p>These decisions don't protect data: a shard's server fences its predecessor in Redis before it serves. This class
+ * only decides which node tries, and when. Everything runs on the node's event loop; any thread may call.
  */
 public final class Node implements ShardMap {
     private static final Logger LOG = LoggerFactory.getLogger(Node.class);
     private static final long BEAT_MS = 250;
 
-    /** The same while a shard has no server or is about to move, so that shards are away for a shorter time. */
+    /**
+     * Interval of heartbeats while a shard has no server or is about to move, which shortens the time that it is
+     * unavailable.
+     */
     private static final long BEAT_MS_MOVING = 20;
 
-    /** The same after news. Redis forces each heartbeat to its disk, and the shard that has just moved would wait for that. */
+    /**
+     * Interval of heartbeats just after a line has changed. It is longer than during a move, because Redis fsyncs each
+     * heartbeat, which would delay the shard that has just moved.
+     */
     private static final long BEAT_MS_NEWS = 100;
     /** Least number of heartbeats within {@code cluster.dead_after}. */
     private static final int BEATS_MIN = 5;
 
-    /** Time for which a leaving node waits for others to prepare. After that they get the shards anyway. */
+    /** Time for which a leaving node waits for others to prepare its shards. After that, it hands them over anyway. */
     private static final long LEAVING_MS = 15_000;
-    /** Time in which only the node whose turn it is takes a shard without an owner. */
+    /**
+     * Time for which an ownerless shard is left to the node that {@link Placement} has chosen. After that, any node may
+     * take it.
+     */
     private static final long TURN_MS = 1_000;
-    /** Number of starts beside which a node takes no further shard. More would only slow down all of them, and its clients. */
+    /**
+     * With this many starts running, a node takes no further shard. More would slow down all of them, and the node's
+     * clients.
+     */
     private static final int STARTS_MAX = 4;
 
     /**
@@ -73,7 +85,7 @@ public final class Node implements ShardMap {
     private final ShardHost host;
     final Fitness fitness = new Fitness();
     final Arrival arrival;
-    /** Shards that this node is asking for. */
+    /** Shards for which a request to change the owner is running. */
     private final Set<Integer> taking = new HashSet<>();
 
     private final Promise<Void> left = Promise.promise();
@@ -85,9 +97,9 @@ public final class Node implements ShardMap {
     private NodeLine.@Nullable Offer offer;
 
     private boolean ending;
-    /** True while a heartbeat has no answer. */
+    /** True while a heartbeat waits for Redis's response. */
     private boolean beating;
-    /** True if something has changed since the heartbeat that has no answer. */
+    /** True if something has changed since the last heartbeat was sent. */
     private boolean changed;
     /** Cancels the next heartbeat. */
     private Runnable cancelNext = () -> {};
@@ -112,20 +124,21 @@ public final class Node implements ShardMap {
         picture = Picture.EMPTY;
     }
 
-    /** A new id for a process: {@code cluster.node} and a random end. So a restarted process is a new node. */
+    /** Creates an id for a process: {@code cluster.node} and a random suffix. So a restarted process is a new node. */
     public static String newId(String name, Random random) {
         return name + "-" + HexFormat.of().toHexDigits(random.nextInt());
     }
 
     /**
-     * The time after a beat of a shard in which no other node takes that shard. The node's last heartbeat may be older than that beat by one
-     * pause between heartbeats, and a second pause is the margin.
+     * Returns the length of a lease: the time after a shard's beat in Redis in which no other node takes that shard. It
+     * is {@code deadAfterMs} minus two heartbeat intervals, up to a limit. The node's last heartbeat may be one
+     * interval older than the shard's beat, and the second interval is a margin.
      */
     public static long leaseMs(long deadAfterMs) {
         return Math.min(PrefixOwner.LEASE_MS_MAX, deadAfterMs - 2 * Math.min(BEAT_MS, deadAfterMs / BEATS_MIN));
     }
 
-    /** Names this node's address for clients. */
+    /** Sets the address at which clients reach this node. */
     public void takesClientsAt(String url) {
         clientUrl = url;
     }
@@ -136,8 +149,9 @@ public final class Node implements ShardMap {
     }
 
     /**
-     * Leaves the cluster: gives its shards away one by one, or stops them in order if no other node lives. Completes when nothing is served
-     * here any more. Fronts still hear of moves until {@link #end}, and so can finish what they have begun.
+     * Leaves the cluster: hands the shards over one by one, or stops them in order if no other node is alive. Completes
+     * when this node serves no shard any more. Heartbeats continue until {@link #end}, so that running requests can
+     * still follow their shards.
      */
     public Future<Void> leave() {
         loop.post(() -> {
@@ -147,7 +161,10 @@ public final class Node implements ShardMap {
         return left.future();
     }
 
-    /** The last node first lets the shards arrive that it has just got. Only a server with its archives can leave all events in the tier. */
+    /**
+     * Begins to leave. The last node first waits for shards that are still starting or fetching, because only a server
+     * with its archives can leave all events in the tier.
+     */
     private void leaveUnlessArriving() {
         boolean arriving = !hosted.isCalm()
                 || !taking.isEmpty()
@@ -214,7 +231,8 @@ public final class Node implements ShardMap {
         changed = false;
         cancelNext.run();
         boolean gone = leaving && hosted.isEmpty();
-        // A jump ahead counts at once, so that the shards have left when the clock believes it.
+        // Use the latest reading of the clock, even an unconfirmed jump ahead, so that the shards leave before the jump
+        // is accepted.
         long askedMs = clock.latestMs();
         table.beat(id, gone ? null : line().text(++beats))
                 .onComplete(done -> loop.post(() -> {
@@ -237,7 +255,7 @@ public final class Node implements ShardMap {
                 }));
     }
 
-    /** Makes sure that another heartbeat follows, whatever became of this one. */
+    /** Schedules the next heartbeat, whether this one has succeeded or not. */
     private void beatAgain() {
         if (ending) {
             ended.tryComplete();
@@ -250,7 +268,10 @@ public final class Node implements ShardMap {
         }
     }
 
-    /** True if news are to be expected. A shard that is prepared here may be given at any moment, and has no server until we hear of that. */
+    /**
+     * True if the table is expected to change soon. A shard that is prepared here may be handed over at any moment, and
+     * has no server until this node sees that.
+     */
     private boolean isMoving() {
         return picture.hasUnserved()
                 || (offer != null && members.calmForMs() < BEAT_MS)
@@ -284,8 +305,8 @@ public final class Node implements ShardMap {
     }
 
     /**
-     * True if this node is unfit or drained, and a better one can have its shards. A drained node is better than an unfit one. If no node is
-     * better, this one goes on as usual.
+     * True if this node should leave its shards to others: it is unfit or drained, and a better node accepts shards. A
+     * drained node is better than an unfit one. If no node is better, this one continues as usual.
      */
     private boolean standsBack() {
         return (draining || !fitness.isFit())
@@ -312,7 +333,7 @@ public final class Node implements ShardMap {
         }
     }
 
-    /** Writes the rows of our shards again if Redis has lost them. */
+    /** Writes the rows of this node's shards again if Redis has lost them. */
     private void restoreRows(Rows rows) {
         hosted.serving().forEach((shard, epoch) -> {
             Owner row = rows.shards().get(shard);
@@ -324,7 +345,7 @@ public final class Node implements ShardMap {
 
     // ---- decisions
 
-    /** Something has changed on this node: others should know soon. */
+    /** Reacts to a change on this node: decides again, and sends a heartbeat at once so that the others learn of it. */
     private void changed() {
         changed = true;
         decide();
@@ -336,7 +357,7 @@ public final class Node implements ShardMap {
         doubts.look();
         stopLost();
         if (leaving && isLast() && !hosted.isEmpty()) {
-            // A shard that comes this late is started only for its clean stop.
+            // The last node still starts a shard that arrives this late, only to stop it cleanly.
             startGiven();
         } else if (leaving) {
             passOnGiven();
@@ -362,7 +383,10 @@ public final class Node implements ShardMap {
         return owners.of(shard).node().equals(id);
     }
 
-    /** Stops the servers of shards that another node has by now, or had in between, servers that are fenced, and interim ones that are replaced. */
+    /**
+     * Stops the servers that must end: those whose shard has another owner or epoch, those that are fenced, and interim
+     * ones whose successor is prepared.
+     */
     private void stopLost() {
         hosted.serving().forEach((shard, epoch) -> {
             boolean isFenced = hosted.isFenced(shard);
@@ -392,7 +416,7 @@ public final class Node implements ShardMap {
         }
     }
 
-    /** Passes on the shards that were given to this node before the others knew that it leaves. */
+    /** Passes on the shards that were assigned to this node before the others knew that it leaves. */
     private void passOnGiven() {
         String other = owners.placement().without(id).least();
         for (int shard = 0; other != null && shard < options.shards(); shard++) {
@@ -402,7 +426,10 @@ public final class Node implements ShardMap {
         }
     }
 
-    /** Gives the next epoch to our shards whose servers are gone. After a failed start another node gets them, if one accepts shards. */
+    /**
+     * Raises the epoch of this node's shards whose servers have ended. After a failed start, another node gets them if
+     * one accepts shards.
+     */
     private void renewSpent() {
         for (int shard = 0; shard < options.shards(); shard++) {
             if (isMine(shard) && hosted.isSpent(shard, owners.of(shard).epoch())) {
@@ -414,13 +441,16 @@ public final class Node implements ShardMap {
         }
     }
 
-    /** Takes shards without an owner: those whose turn is ours, and one of those that nobody else has taken in time. */
+    /**
+     * Takes ownerless shards: those that {@link Placement} assigns to this node, and at most one that another node
+     * hasn't taken in time.
+     */
     private void takeOwnerless() {
         List<Integer> ownerless = owners.ownerless();
         Map<Integer, String> turns = owners.placement().deal(ownerless);
         boolean late = false;
         for (int shard : ownerless) {
-            // A shard that never had an owner is empty: it starts quickly, and has lost nothing.
+            // Only shards that had an owner must wait. A new shard is empty, so it starts quickly and has lost nothing.
             if (owners.of(shard).epoch() > 0
                     && (hosted.starting() + taking.size() >= STARTS_MAX || !members.areHeard())) {
                 continue;
@@ -436,8 +466,8 @@ public final class Node implements ShardMap {
     }
 
     /**
-     * Gives the next epoch to nodes that serve a shard under a lower one than we know, because Redis has lost the table. This node takes no
-     * shard, so it would wait for an owner for ever.
+     * Assigns the next epoch to nodes that serve a shard under a lower epoch than this node knows, because Redis has
+     * lost the table. This node takes no shards itself, so it would otherwise wait for an owner for ever.
      */
     private void raiseForgotten() {
         for (int shard : owners.ownerless()) {
@@ -451,7 +481,7 @@ public final class Node implements ShardMap {
         }
     }
 
-    /** Asks for the next epoch of a shard for a node, and starts the server if the shard is ours then. */
+    /** Requests the shard's next epoch for a node, and starts the server if this node is then the owner. */
     private void assign(int shard, String node) {
         if (taking.add(shard)) {
             give(shard, owners.of(shard).epoch(), node)
@@ -466,7 +496,7 @@ public final class Node implements ShardMap {
         }
     }
 
-    /** Gives a shard to a node in the table, and takes note of its owner then. */
+    /** Assigns a shard to a node in the table, and records the owner that Redis returns. */
     private Future<Owner> give(int shard, long epoch, String node) {
         Promise<Owner> given = Promise.promise();
         table.give(shard, epoch, node)
@@ -492,8 +522,9 @@ public final class Node implements ShardMap {
     }
 
     /**
-     * Moves one shard to another node if this node leaves or stands back, or if that makes the spread more even. The shard is flushed and offered first, and
-     * served here until the other node is prepared. The next one follows when nothing else changes hands. So each is away only briefly.
+     * Moves one shard to another node, if this node leaves, is unfit or drained, or has too many. The shard is first
+     * flushed and offered, and is served here until the other node is prepared. The next one follows when no other
+     * shard is moving. So each shard is unavailable only briefly.
      */
     private void giveOneAway() {
         NodeLine.Offer before = offer;
@@ -519,7 +550,7 @@ public final class Node implements ShardMap {
         }
     }
 
-    /** Stops a shard's server in order, and gives the shard to another node, if there is one. */
+    /** Stops a shard's server in order, and assigns the shard to the target, if there is one. */
     private void handOver(int shard, @Nullable String target) {
         if (target == null) {
             hosted.stopLast(shard, nowMs() - leavingSinceMs);
@@ -532,7 +563,7 @@ public final class Node implements ShardMap {
         });
     }
 
-    // ---- for fronts
+    // ---- for the code that routes requests
 
     private void publish() {
         picture = Picture.of(id, options.url(), hosted.serving().keySet(), owners, members);
@@ -549,7 +580,7 @@ public final class Node implements ShardMap {
         picture.requireFormat(format);
     }
 
-    /** True if each shard has a server, for all this node knows. */
+    /** True if each shard has a server, as far as this node knows. */
     public boolean areServed() {
         return IntStream.range(0, shards()).allMatch(shard -> url(shard) != null);
     }
@@ -612,7 +643,7 @@ public final class Node implements ShardMap {
         return picture.clientUrl(shard, clientUrl);
     }
 
-    /** {@inheritDoc} Until the node gives another sign of life, its servers have no URL. */
+    /** {@inheritDoc} The node's shards then have no URL until its next heartbeat. */
     @Override
     public void refused(String url) {
         loop.post(() -> {

@@ -19,13 +19,18 @@ import java.util.TreeMap;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 
-/** Gathers the status of the cluster from its table, its nodes and its tier, and passes drains on. Any Vert.x context. */
+/**
+ * Gathers the status of the cluster from its table, its nodes and its tier, and forwards requests for drains. Any
+ * Vert.x context.
+ */
 public final class NodeAdmin implements ClusterAdmin {
     private static final long TIER_MS = 3_000;
 
     /**
+     * The names that a status shows.
+     *
      * @param cluster {@code cluster.name}
-     * @param version that of this build
+     * @param version the version of this build
      */
     public record Names(String cluster, String version) {}
 
@@ -38,10 +43,13 @@ public final class NodeAdmin implements ClusterAdmin {
     private final ClusterFormat format;
     private final WorkerExecutor tierWorker;
 
-    /** The last look into the tier. Callers share one that is under way, so a silent tier holds only one thread. Guarded by this. */
+    /**
+     * The last test read of the tier. Callers share a running one, so a tier that doesn't respond blocks only one
+     * thread. Guarded by this.
+     */
     private Future<Integer> look = Future.succeededFuture();
 
-    /** @param served the shards that are here at each moment */
+    /** @param served a live view of the shards that this node serves */
     public NodeAdmin(
             Vertx vertx, Names names, Node node, Map<Integer, Backend> served, Health health, ClusterFormat format) {
         this.vertx = vertx;
@@ -112,7 +120,7 @@ public final class NodeAdmin implements ClusterAdmin {
                 .compose(view -> vertx.executeBlocking(() -> reportOf(view).json(), false));
     }
 
-    /** Blocks. */
+    /** Builds this node's report. Blocks. */
     private NodeReport reportOf(ClusterView view) {
         Map<Integer, Health.Lags> shards = new TreeMap<>();
         served.forEach((shard, backend) -> shards.put(shard, backend.health().lags()));

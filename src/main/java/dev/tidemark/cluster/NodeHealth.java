@@ -34,10 +34,12 @@ public final class NodeHealth implements Health {
     private volatile Check cluster;
 
     /**
-     * @param served the shards that are here at each moment
-     * @param ownMetrics adds the figures of the process; blocks
-     * @param trouble gives the reason why other nodes can't forward to this one; empty if there is none
-     * @param access gives the warnings about tokens, keys and certificates
+     * Combines the shards' health with that of the process.
+     *
+     * @param served a live view of the shards that this node serves
+     * @param ownMetrics adds the metrics of the process; blocks
+     * @param trouble returns the reason why other nodes can't forward to this one; empty if there is none
+     * @param access returns the warnings about tokens, keys and certificates
      */
     public NodeHealth(
             Map<Integer, Backend> served,
@@ -82,8 +84,8 @@ public final class NodeHealth implements Health {
     }
 
     /**
-     * The check of the worst shard. It fails the node only if it fails in all shards. Otherwise the loss of one primary of a Redis Cluster
-     * would take every node out of the load balancer.
+     * Combines the shards' results of one check into the worst. A failure becomes a warning unless all shards fail.
+     * Otherwise the loss of one primary of a Redis Cluster would take every node out of the load balancer.
      */
     static Check worst(List<Check> checks) {
         Check worst = Collections.max(checks, Comparator.comparing(Check::status));
@@ -162,7 +164,7 @@ public final class NodeHealth implements Health {
                 node.isDraining() ? 1 : 0));
     }
 
-    /** Prints a whole number, because scripts wait for these lines. The library would write 3.0. */
+    /** Formats a gauge as a whole number, because scripts wait for these exact lines. The library would write 3.0. */
     private static String gauge(String name, String help, int value) {
         return "# HELP " + name + " " + help + "\n# TYPE " + name + " gauge\n" + name + " " + value + "\n";
     }

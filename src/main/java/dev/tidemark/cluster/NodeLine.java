@@ -9,7 +9,7 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A node's line in the cluster's table:
+ * A node's line in the cluster's table, which each heartbeat rewrites:
  *
  * <pre>
  *   1217 http://10.0.0.5:8441 accepting 0:3,4:1 7:2 9:5 4>b-3f0a91c2
@@ -22,10 +22,18 @@ import org.jspecify.annotations.Nullable;
  *    └ number of the heartbeat
  * </pre>
  *
- * <p>Then follow {@code unfit} if {@link Fitness} says so, {@code format=N} for the newest stored format that the node reads (1 if it is missing),
- * {@code doubts=0:3,4:1} for the shards of {@link Doubts}, {@code clients=URL} for its address for clients, {@code phase=DRAINING} unless its {@link Phase} is the usual one,
- * {@code parts=1} if it takes requests that appends share, {@code silence=500} if its leases are shorter than the longest, and
- * {@code waiting=0:3} for the shards that wait for the tier. Later versions may add fields at the end.
+ * <p>Optional fields follow, and later versions may add more at the end:
+ *
+ * <ul>
+ *   <li>{@code unfit} if {@link Fitness} says so
+ *   <li>{@code format=N} for the newest stored format that the node reads; 1 if the field is missing
+ *   <li>{@code doubts=0:3,4:1} for the shards in which it suspects a loss; see {@link Doubts}
+ *   <li>{@code clients=URL} for its address for clients
+ *   <li>{@code phase=DRAINING} for its {@link Phase}, unless that is {@code SERVING}
+ *   <li>{@code parts=1} if it accepts requests that carry several appends
+ *   <li>{@code silence=500} if its leases are shorter than the longest
+ *   <li>{@code waiting=0:3} for the shards that wait for the tier
+ * </ul>
  *
  * @param silenceMs silence after which the leases of its shards have ended. Other nodes wait that long, whatever their own setting is
  */
@@ -45,12 +53,12 @@ record NodeLine(
         long silenceMs,
         SortedMap<Integer, Long> waiting) {
 
-    /** The silence that outlasts the longest lease, which is also that of older versions. */
+    /** The silence that outlasts the longest lease. It also applies to older versions, whose lines have no value. */
     static final long SILENCE_MS_MAX = 2_500;
 
-    /** The place of a node between its start and its stop. */
+    /** The stage of a node between its start and its stop. */
     enum Phase {
-        /** See {@link Arrival}. */
+        /** The node hasn't received its share of the shards yet; see {@link Arrival}. */
         JOINING,
         SERVING,
         DRAINING,
@@ -63,7 +71,7 @@ record NodeLine(
             + "(?: clients=(\\S+))?(?: phase=(JOINING|DRAINING|STOPPING))?( parts=1)?(?: silence=(\\d{1,9}))?"
             + "(?: waiting=" + LIST + ")?(?: .*)?");
 
-    /** A line that this version can't read: a node that has nothing and gets nothing. */
+    /** Stands for a line that this version can't parse: a node that has no shards and accepts none. */
     private static final NodeLine UNREADABLE = new NodeLine(
             "",
             false,
@@ -149,18 +157,18 @@ record NodeLine(
         return digits == 0 ? 0 : Long.parseLong(text, 0, digits, 10);
     }
 
-    /** True if two lines differ in nothing but the number of the heartbeat. */
+    /** True if two lines differ only in the number of the heartbeat. */
     static boolean saySame(String one, String other) {
         return one.substring(one.indexOf(' ') + 1).equals(other.substring(other.indexOf(' ') + 1));
     }
 
-    /** True if the node accepts links. These came with format 2. */
+    /** True if the node accepts calls from other nodes over a link. Links were added with format 2. */
     boolean takesCalls() {
         return format >= 2;
     }
 
     /**
-     * The thing that a shard waits for, in words; empty if it waits for nothing on this node.
+     * Describes what a shard waits for on this node; empty if it doesn't wait here.
      *
      * @param isServed true if any node serves the shard
      */
@@ -177,7 +185,7 @@ record NodeLine(
         return serving.getOrDefault(shard, 0L) == epoch;
     }
 
-    /** True if the node serves the shard, or is about to start or stop it. */
+    /** True if the node serves the shard under this epoch, or is starting or stopping it. */
     boolean caresFor(int shard, long epoch) {
         return serves(shard, epoch) || changing.getOrDefault(shard, 0L) == epoch;
     }

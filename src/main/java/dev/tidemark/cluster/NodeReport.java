@@ -8,16 +8,17 @@ import java.util.Map;
 import java.util.TreeMap;
 
 /**
- * A node's account of itself, for the status of the cluster. Nodes of different versions exchange it, so fields may only be added:
+ * A node's report about itself, for the status of the cluster. Nodes of different versions exchange it, so fields may
+ * only be added:
  *
  * <pre>
  * {"id":"a-3f0a91c2","version":"0.2.0","line":"0 http://…","faults":["disk: …"],
  *  "shards":{"4":{"interim":false,"fold_lag_ms":120,"tier_lag_ms":0,"tier_trouble":""}}}
  * </pre>
  *
- * @param line newer than the one in the table, and also there without Redis
- * @param faults its failing checks, its {@link Fitness} and a start that has just failed, in words
- * @param shards those that it serves
+ * @param line the node's current line, which is newer than the one in the table, and available without Redis
+ * @param faults descriptions of its failing checks, its {@link Fitness} and a start that has just failed
+ * @param shards the lags of the shards that it serves
  */
 record NodeReport(String id, String version, NodeLine line, List<String> faults, Map<Integer, Health.Lags> shards) {
     JsonObject json() {

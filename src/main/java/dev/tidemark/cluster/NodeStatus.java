@@ -7,7 +7,7 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One node in the status of the cluster: its line in the table, and what came of asking it.
+ * One node in the status of the cluster: its line in the table, and the result of asking it for a report.
  *
  * @param report null unless the contact is {@link Contact#REPORTED}
  */
@@ -19,7 +19,7 @@ record NodeStatus(
         REPORTED,
         /** The node responds, but its version has no reports. */
         OLDER,
-        /** Its port refuses connections, or belongs to another node by now. */
+        /** The node's port refuses connections, or belongs to another node by now. */
         ENDED,
         SILENT
     }
@@ -30,7 +30,7 @@ record NodeStatus(
         DRAINING,
         DRAINED,
         STOPPING,
-        /** It gets no shards because of a fault of its own. */
+        /** The node accepts no shards because of a fault of its own. */
         UNFIT,
         SILENT,
         DEAD;
@@ -84,7 +84,7 @@ record NodeStatus(
         return report == null ? null : report.shards().get(shard);
     }
 
-    /** The node's fault, in words; empty if it has none. */
+    /** Describes the node's fault; empty if it has none. */
     String fault() {
         List<String> faults = report == null ? List.of() : report.faults();
         return switch (state()) {

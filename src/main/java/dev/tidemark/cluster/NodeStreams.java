@@ -44,8 +44,10 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
-/** The streams of all shards that are served on this node, as those of one server. Each call goes to the shard of its stream, and each
- * subscription to the relays. Any thread. */
+/**
+ * Presents the streams of all shards on this node as those of one server. Each call goes to the shard of its stream,
+ * and each subscription to the relays. Any thread.
+ */
 public final class NodeStreams implements Ingest, Reads, FoldRequests {
     private final Map<Integer, Backend> served;
     private final int shards;
@@ -53,7 +55,7 @@ public final class NodeStreams implements Ingest, Reads, FoldRequests {
     private final Relays relays;
     private final AtomicInteger waits = new AtomicInteger();
 
-    /** @param served the shards that are here at each moment */
+    /** @param served a live view of the shards that this node serves */
     public NodeStreams(Map<Integer, Backend> served, Shards shards, Relays relays) {
         this.relays = relays;
         this.served = served;
@@ -86,7 +88,7 @@ public final class NodeStreams implements Ingest, Reads, FoldRequests {
         return backend;
     }
 
-    /** The reads of the stream's shard if that is here, and otherwise those that call its owner. */
+    /** Returns the reads of the stream's shard if that is on this node, and otherwise reads that call its owner. */
     private Reads reads(StreamName name) {
         Backend backend = served.get(ShardMap.shardOf(name, shards));
         return backend == null ? anywhere : backend.reads().asStored();
@@ -170,7 +172,9 @@ public final class NodeStreams implements Ingest, Reads, FoldRequests {
         return reads(name).tail(name, n, view, bytesMax);
     }
 
-    /** Goes on at the next owner also if the shard is here now, because nobody forwards a request for many streams. */
+    /**
+     * Always uses calls that follow a moving shard, because a request for many streams isn't forwarded to the owner.
+     */
     @Override
     public Future<TailAnswer> peek(StreamName name, int n, View view, long bytesMax) {
         return anywhere.peek(name, n, view, bytesMax);
@@ -181,7 +185,10 @@ public final class NodeStreams implements Ingest, Reads, FoldRequests {
         return reads(name).scan(name, request);
     }
 
-    /** Goes on at the next owner also if the shard is here now. Redis clients read so, and nobody forwards their requests. */
+    /**
+     * Always uses calls that follow a moving shard, because Redis clients read this way, and their requests aren't
+     * forwarded.
+     */
     @Override
     public Future<Scan> scan(StreamName name, PositionRange range) {
         return anywhere.scan(name, range);

@@ -9,12 +9,13 @@ import java.util.TreeMap;
 import java.util.stream.IntStream;
 
 /**
- * The owners of all shards, as this node has heard of them. The highest epoch counts, wherever it was seen: in the table now or before, or in
- * the line of a node. So nothing changes hands because Redis lost the table, or its newest rows. Owned by the node's event loop.
+ * The owners of all shards, as this node knows them. The highest epoch wins, wherever it was seen: in the table now or
+ * earlier, or in a node's line. So no shard changes its owner because Redis has lost the table or its newest rows.
+ * Owned by the node's event loop.
  */
 final class Owners {
     private static final Owner NOBODY = new Owner(0, "");
-    /** Longest time in which an owner says nothing of its shard. After that, the shard counts as without an owner. */
+    /** Longest time for which an owner's line may omit its shard. After that, the shard counts as ownerless. */
     private static final long QUIET_MS = 2_000;
 
     private final Members members;
@@ -27,12 +28,12 @@ final class Owners {
         }
     }
 
-    /** An owner, and times in watched milliseconds. */
+    /** The state of one shard. Times are in watched milliseconds; see {@link Members}. */
     private static final class Shard {
         private Owner owner = NOBODY;
-        /** Last time when the owner cared for the shard, or became its owner. */
+        /** The last time at which the owner's line listed the shard, or the time at which it became the owner. */
         private long caredForMs;
-        /** Time since which it has no owner; negative while it has one. */
+        /** Time since which the shard is ownerless; negative while it has an owner. */
         private long ownerlessMs = -1;
     }
 
@@ -44,7 +45,7 @@ final class Owners {
         return shards.get(shard).owner;
     }
 
-    /** Takes a row of the table. One with an older epoch than we know changes nothing. */
+    /** Applies a row of the table. A row with an older epoch than the known one is ignored. */
     void learn(int shard, Owner row) {
         Shard known = shards.get(shard);
         if (row.epoch() >= known.owner.epoch() && !row.equals(known.owner)) {
@@ -54,7 +55,7 @@ final class Owners {
         }
     }
 
-    /** Takes the whole table. The members must have heard of it before. */
+    /** Applies the whole table. Pass the table to {@link Members#heard} first. */
     void heard(Rows rows) {
         for (String node : members.names()) {
             NodeLine line = members.line(node);
@@ -71,7 +72,7 @@ final class Owners {
         }
     }
 
-    /** Looks which owners live and care for their shards now. */
+    /** Updates which shards are ownerless, because their owner is dead or has stopped listing them. */
     void look() {
         for (int i = 0; i < shards.size(); i++) {
             look(i, shards.get(i));
@@ -93,7 +94,7 @@ final class Owners {
         }
     }
 
-    /** Shards without an owner that lives and cares for them. */
+    /** Lists the shards whose owner is dead or has stopped listing them. */
     List<Integer> ownerless() {
         List<Integer> found = new ArrayList<>();
         for (int i = 0; i < shards.size(); i++) {
@@ -120,7 +121,7 @@ final class Owners {
                 : "";
     }
 
-    /** True if a node serves just the shards that it has, and starts and stops no server. */
+    /** True if a node serves exactly the shards that it owns, and isn't starting or stopping any. */
     boolean isSettled(String node) {
         NodeLine line = members.line(node);
         return line != null
@@ -142,7 +143,7 @@ final class Owners {
         return line != null && line.serves(shard, of(shard).epoch());
     }
 
-    /** Numbers of shards of the living nodes that accept more. */
+    /** Counts the shards of each living node that accepts more. */
     Placement placement() {
         Map<String, Integer> loads = new TreeMap<>();
         for (String node : members.names()) {

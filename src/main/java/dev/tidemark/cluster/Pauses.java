@@ -5,9 +5,9 @@ import java.util.Comparator;
 import java.util.Deque;
 
 /**
- * The long pauses between the heartbeats of one node. A node that pauses again and again is slow, not dead. Taking its shards would only add
- * the work of their starts, and make the next node slow. So others wait longer for it, until its pauses are a minute old. Times are watched
- * milliseconds; see {@link Members}.
+ * Records the long pauses between the heartbeats of one node. A node that pauses again and again is slow, not dead.
+ * Taking its shards would only add the work of their starts, and slow down the next node. So others wait longer for it,
+ * until its pauses are a minute old. Times are watched milliseconds; see {@link Members}.
  */
 final class Pauses {
     private static final long REMEMBERED_MS = 60_000;
@@ -27,14 +27,14 @@ final class Pauses {
         this.deadAfterMs = deadAfterMs;
     }
 
-    /** Notes the time between two heartbeats. */
+    /** Records the time between two heartbeats, if it was long. */
     void ended(long lengthMs, long nowMs) {
         if (lengthMs >= deadAfterMs / 2) {
             pauses.add(new Pause(lengthMs, nowMs));
         }
     }
 
-    /** Silence after which the node is dead. */
+    /** Returns the silence after which this node counts as dead. */
     long patienceMs(long nowMs) {
         while (!pauses.isEmpty() && nowMs - pauses.getFirst().endMs > REMEMBERED_MS) {
             pauses.removeFirst();

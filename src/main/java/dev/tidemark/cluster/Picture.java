@@ -8,13 +8,13 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The cluster as a node saw it last, for other threads.
+ * An immutable snapshot of the cluster as this node last saw it, for other threads.
  *
- * @param urls the server of each shard; empty for a shard that nobody serves
+ * @param urls the address of each shard's server; empty for a shard that no node serves
  * @param here the shards that this node serves
- * @param formats the nodes that aren't dead by their URLs, each with the newest stored format that it reads
+ * @param formats the URLs of the nodes that aren't dead, each with the newest stored format that it reads
  * @param lines for each shard that another node serves, the line of that node
- * @param awaited see {@link NodeLine#awaited}; only of the shards that wait
+ * @param awaited see {@link NodeLine#awaited}; only for the shards that wait
  * @param sleepers see {@link Members#sleepers}
  */
 record Picture(
@@ -64,7 +64,7 @@ record Picture(
         return line == null || line.takesCalls();
     }
 
-    /** @param own the address of this node */
+    /** Returns the address at which clients reach a shard's owner; null if it is unknown. */
     @Nullable
     String clientUrl(int shard, @Nullable String own) {
         NodeLine line = lines.get(shard);
@@ -85,9 +85,9 @@ record Picture(
     }
 
     /**
-     * Checks that the cluster may begin to store a format: each living node reads it, and these nodes serve all shards. A silent node of an
-     * older version stands in the way until its shards are taken over and its process seems to be gone. If it was only cut off, the format's
-     * marks in the tier keep it from getting a shard back.
+     * Checks that the cluster may begin to store a format: each living node reads it, and these nodes serve all shards.
+     * A silent node of an older version blocks the format until its shards are taken over and its process seems to be
+     * gone. If that node was only cut off, the format's markers in the tier keep it from getting a shard back.
      *
      * @throws Problem a conflict that names the node, or unavailable while a shard has no owner
      */

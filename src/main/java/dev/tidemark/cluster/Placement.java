@@ -7,12 +7,12 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Decides which node should have which shard. All nodes that see the same table decide alike.
+ * Decides which node should own which shard. All nodes that see the same table decide alike.
  *
- * @param loads number of shards of each node that can get more
+ * @param loads the number of shards of each node that accepts more
  */
 record Placement(Map<String, Integer> loads) {
-    /** The least loaded node comes first; names decide between equals. */
+    /** Sorts the least loaded node first, and breaks ties by name. */
     private static final Comparator<Map.Entry<String, Integer>> BY_LOAD =
             Map.Entry.<String, Integer>comparingByValue().thenComparing(Map.Entry.comparingByKey());
 
@@ -20,7 +20,7 @@ record Placement(Map<String, Integer> loads) {
         loads = Map.copyOf(loads);
     }
 
-    /** The same without one node. */
+    /** Returns this placement without one node. */
     Placement without(String node) {
         Map<String, Integer> others = new TreeMap<>(loads);
         others.remove(node);
@@ -33,7 +33,9 @@ record Placement(Map<String, Integer> loads) {
         return loads.entrySet().stream().min(BY_LOAD).map(Map.Entry::getKey).orElse(null);
     }
 
-    /** Deals shards to the nodes, each to the one that has the fewest by then. Empty if no node can get any. */
+    /**
+     * Assigns shards one by one, each to the node that has the fewest at that point. Empty if no node accepts shards.
+     */
     Map<Integer, String> deal(Collection<Integer> shards) {
         Map<Integer, String> dealt = new TreeMap<>();
         Map<String, Integer> now = new TreeMap<>(loads);
@@ -46,7 +48,10 @@ record Placement(Map<String, Integer> loads) {
         return dealt;
     }
 
-    /** The node that should get a shard from {@code giver} for an even spread; null if there is none. Only the most loaded node gives. */
+    /**
+     * Returns the node that should get a shard from {@code giver} to even out the load; null if there is none. Only the
+     * most loaded node hands shards over.
+     */
     @Nullable
     String receiver(String giver) {
         var most = loads.entrySet().stream().max(BY_LOAD);

@@ -7,21 +7,24 @@ import io.vertx.core.net.NetClientOptions;
 import java.net.ConnectException;
 import java.net.URI;
 
-/** Finds out that nobody listens on an address any more. */
+/** Tests if a process still listens on an address. */
 @FunctionalInterface
 public interface Probe {
-    /** Finds out nothing. */
+    /** A probe that never reports a refusal. */
     Probe NONE = url -> Future.succeededFuture(false);
 
-    /** True if the address refuses a connection; false if it accepts one, or gives no answer. */
+    /** True if the address refuses a connection; false if it accepts one, or doesn't respond. */
     Future<Boolean> refuses(String url);
 
-    /** True if the address accepts a connection, as that of a paused process does; false if it refuses one. Fails if it gives no answer. */
+    /**
+     * True if the address accepts a connection, as that of a paused process does; false if it refuses one. Fails if it
+     * doesn't respond.
+     */
     default Future<Boolean> accepts(String url) {
         return refuses(url).map(refuses -> !refuses);
     }
 
-    /** Makes real connections, and closes them at once. */
+    /** Returns a probe that opens a TCP connection, and closes it at once. */
     static Probe tcp(Vertx vertx) {
         NetClient client = vertx.createNetClient(new NetClientOptions().setConnectTimeout(500));
         return new Probe() {

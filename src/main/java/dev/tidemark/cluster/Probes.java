@@ -4,9 +4,13 @@ import dev.tidemark.runtime.EventLoop;
 import java.util.Objects;
 import java.util.function.LongSupplier;
 
-/** Asks the servers of silent nodes for a connection, and tells the {@link Members}. Owned by the node's event loop. */
+/** Probes the ports of silent nodes, and reports the results to {@link Members}. Owned by the node's event loop. */
 record Probes(Members members, Probe probe, EventLoop loop, LongSupplier nowMs) {
-    /** @param refused is told of each node whose server refuses */
+    /**
+     * Probes the suspected nodes and the sleepers.
+     *
+     * @param refused runs after each refusal by a suspected node
+     */
     void ask(Runnable refused) {
         for (String node : members.suspects()) {
             probe.refuses(url(node))

@@ -16,7 +16,10 @@ import java.util.function.BiPredicate;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** The data directories of a node's shards: one for each epoch. Watches their disk, and removes those that no server uses. */
+/**
+ * Manages the data directories of a node's shards, one for each shard and epoch. It watches their disk, and removes
+ * those that no server uses.
+ */
 final class ShardDirectories {
 
     private static final Logger LOG = LoggerFactory.getLogger(ShardDirectories.class);
@@ -28,11 +31,11 @@ final class ShardDirectories {
     private final Clock clock;
     private final DiskWatch disk;
 
-    // Used by look, on one worker at a time.
+    // Used only by look(), on one worker at a time.
     private final Map<Path, Long> unusedSinceNs = new ConcurrentHashMap<>();
     private volatile long sweepAtNs;
 
-    /** @param isUsed is asked about a shard's number and one of its directories; any thread */
+    /** @param isUsed says if a server uses a directory of the shard with this number; any thread */
     ShardDirectories(
             Machine machine, Path data, int count, LocalShards.Settings settings, BiPredicate<Integer, Path> isUsed) {
         vertx = machine.vertx();
@@ -57,14 +60,18 @@ final class ShardDirectories {
     }
 
     /**
-     * Longest stay of a directory in which no server sweeps erased events. The other half of {@code erase_within} is for the looks, and for an
-     * erasure that had waited for its sweep before.
+     * Longest time for which an unused directory is kept, because no server sweeps erased events from it. This is half
+     * of {@code erase_within}. The other half covers the interval of the checks, and an erasure that was already
+     * waiting for its sweep.
      */
     long keptMs() {
         return settings.options(0, 1).eraseWithinMs() / 2;
     }
 
-    /** Looks at the disk of all shards. Removes the directories that earlier servers have left, if they are old or the disk is full. Blocks. */
+    /**
+     * Checks the disk. Removes the directories that earlier servers have left, if they are old or the disk is full.
+     * Blocks.
+     */
     void look() {
         disk.look();
         boolean full = !trouble().isEmpty();
@@ -78,7 +85,7 @@ final class ShardDirectories {
         unusedSinceNs.clear();
         for (int number = 0; number < count; number++) {
             try {
-                // Listed first, so that a server that begins meanwhile keeps its new directory.
+                // List before checking the use, so that a server that starts meanwhile keeps its new directory.
                 List<Path> left = Disk.entries(
                         Disk.directoryOf(settings.options(number, 1).data()));
                 for (Path directory : left) {

@@ -2,7 +2,10 @@ package dev.tidemark.cluster;
 
 import io.vertx.core.Future;
 
-/** Starts and stops the servers of shards on this node. Event loop of the node. */
+/**
+ * Starts and stops shards on this node. The running instance of a shard is called its <i>server</i>. Called on the
+ * node's event loop.
+ */
 public interface ShardHost {
     /** Time without progress after which a start or stop counts as stuck. */
     long STUCK_MS = 300_000;
@@ -10,7 +13,10 @@ public interface ShardHost {
     /** Folds and uploads a served shard, so that its next owner has little to read from Redis. Ends within some seconds. */
     Future<Void> flush(int shard);
 
-    /** Does the slow part of a start beforehand, while another node still serves the shard. Changes nothing that others see. */
+    /**
+     * Runs the slow part of a start in advance, while another node still serves the shard. Changes nothing that other
+     * nodes can see.
+     */
     Future<Void> prepare(int shard, long epoch);
 
     /**
@@ -20,41 +26,58 @@ public interface ShardHost {
      */
     Future<Void> start(int shard, long epoch, boolean doubted);
 
-    /** A number that changes while the start of a shard makes progress. Asked at every heartbeat. */
+    /** A number that changes while the start of a shard makes progress. Polled at every heartbeat. */
     long progress(int shard);
 
-    /** True if the server of a served shard has lost Redis or the tier to another server for good. Asked at every heartbeat. */
+    /** True if another server has taken Redis or the tier from a served shard for good. Polled at every heartbeat. */
     boolean isFenced(int shard);
 
-    /** True if the server of a served shard is an interim one that Redis has forgotten, with all its events. Asked at every heartbeat. */
+    /**
+     * True if a served shard has an interim server that Redis has forgotten, with all its events. Polled at every
+     * heartbeat.
+     */
     default boolean isForgotten(int shard) {
         return false;
     }
 
-    /** True if a served shard has an interim server, and the one for the next epoch is prepared here. Asked at every heartbeat. */
+    /**
+     * True if a served shard has an interim server, and its successor for the next epoch is prepared here. Polled at
+     * every heartbeat.
+     */
     boolean isReplaced(int shard);
 
-    /** The reason why servers can't work well here, such as a full disk; empty if there is none. Asked at every heartbeat. */
+    /**
+     * The reason why shards can't work well on this node, such as a full disk; empty if there is none. Polled at every
+     * heartbeat.
+     */
     String trouble();
 
-    /** Stops the server. In order: open appends are answered first. Otherwise another node has it already, and nothing is saved. */
+    /**
+     * Stops a shard's server.
+     *
+     * @param inOrder true to respond to the open appends first; false if another node owns the shard already, so that
+     *     nothing is saved
+     */
     Future<Void> stop(int shard, boolean inOrder);
 
     /**
-     * Stops the server of a shard that no other node takes: in order, and with all events in the tier if that is possible.
+     * Stops the server of a shard that no other node takes: in order, and with all events in the tier if possible.
      *
-     * @param spentMs the part of {@code shutdown_timeout} that is over
+     * @param spentMs the part of {@code shutdown_timeout} that has already passed
      */
     default Future<Void> stopLast(int shard, long spentMs) {
         return stop(shard, true);
     }
 
-    /** True if a served shard has an interim server, and the tier hasn't failed to give the archives for the next one. */
+    /** True if a served shard has an interim server, and the fetch of the archives for its successor isn't failing. */
     default boolean isFetching(int shard) {
         return false;
     }
 
-    /** True if a shard's server or start waits for the tier, or if a start has just failed for want of it. Asked at every heartbeat. */
+    /**
+     * True if a shard's server or start waits for the tier, or if a start has just failed for that reason. Polled at
+     * every heartbeat.
+     */
     default boolean waitsForTier(int shard) {
         return false;
     }
@@ -64,7 +87,7 @@ public interface ShardHost {
         return false;
     }
 
-    /** True if a served shard has an interim server. Asked at every heartbeat. */
+    /** True if a served shard has an interim server. Polled at every heartbeat. */
     default boolean isInterim(int shard) {
         return false;
     }

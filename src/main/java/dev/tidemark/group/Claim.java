@@ -5,19 +5,21 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A consumer's request for events that are pending. Dead events can't be claimed. In a group with {@code max_deliveries}, a claim that
- * counts gives events alone, and makes dead letters, as a take does.
+ * A consumer's request to take over pending events, like Redis's {@code XCLAIM} and {@code XAUTOCLAIM}. Dead events
+ * can't be claimed. In a group with {@code max_deliveries}, a claim that counts as a delivery follows the rules of a
+ * take: it delivers a repeatedly failed event alone, and makes a dead letter of one that has used up its deliveries.
  *
  * @param ids for {@link Kind#LISTED} and {@link Kind#FORCED}
- * @param from for the other kinds: the first id to look at
+ * @param from for the other kinds: the first id to check
  * @param max for the other kinds: most events
- * @param bytesMax the answer ends with the event that reaches this many bytes of JSON; later ones aren't claimed
- * @param idleMsMin leaves out events that were given less long ago
+ * @param bytesMax the response ends with the event that reaches this many bytes of JSON; later ones aren't claimed
+ * @param idleMsMin leaves out events that were delivered more recently
  * @param counts true if the claim counts as a delivery
- * @param deliveries the count that the events get instead; null for none
- * @param givenMs the time of delivery that the events get, Unix milliseconds; null, or a later one, for now
+ * @param deliveries a delivery count to set instead; null for none
+ * @param givenMs the delivery time to record, Unix milliseconds; null or a future time stands for now
  * @param position raises the group's position to this; null for none
- * @param dropsBlanks true to report pending blanks as gone, idle or not. They count as acknowledged, but stay pending with {@link Kind#OWN}
+ * @param dropsBlanks true to report pending blanks as gone, idle or not. They count as acknowledged, but stay pending
+ *     with {@link Kind#OWN}
  */
 public record Claim(
         Kind kind,
@@ -33,7 +35,7 @@ public record Claim(
         @Nullable Position position,
         boolean dropsBlanks) {
 
-    /** A claim that hands out blanks like other events. */
+    /** Creates a claim that delivers blanks like other events. */
     public Claim(
             Kind kind,
             String consumer,
@@ -49,15 +51,15 @@ public record Claim(
         this(kind, consumer, ids, from, max, bytesMax, idleMsMin, counts, deliveries, givenMs, position, false);
     }
 
-    /** The events that are claimed. */
+    /** Selects the events that are claimed. */
     public enum Kind {
-        /** Those of the list that are pending. */
+        /** The listed events that are pending. */
         LISTED,
-        /** All of the list that the stream has. */
+        /** All listed events that the stream has, pending or not. */
         FORCED,
-        /** Those of any consumer. Ten times {@code max} pending events are looked at. */
+        /** Pending events of any consumer. At most ten times {@code max} are checked. */
         ANY,
-        /** The consumer's own. Events that are gone stay pending. */
+        /** The consumer's own pending events. Those that the stream has lost stay pending. */
         OWN
     }
 

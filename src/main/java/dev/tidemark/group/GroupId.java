@@ -3,10 +3,10 @@ package dev.tidemark.group;
 import dev.tidemark.event.id.Problem;
 import dev.tidemark.event.id.StreamName;
 
-/** Names a group. */
+/** Identifies a group by its stream and its name. */
 public record GroupId(StreamName stream, String name) {
 
-    /** @throws Problem bad request, if no group can have the name */
+    /** @throws Problem bad request, if the name isn't valid for a group */
     public GroupId {
         GroupLimits.checkName("group", name);
     }

@@ -6,15 +6,16 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A group at one moment.
+ * The status of a group at one moment.
  *
- * @param position the last event that was given out or passed; zero before the first
+ * @param position the last event that was delivered or skipped; zero before the first
  * @param firstPending the lowest pending id; zero if there is none. The same goes for {@code lastPending}
- * @param behind number of events above the position; null if the stream's ordinals don't tell, or if the stream can't be read now
- * @param behindMs age of the oldest event above the position; 0 if there is none, and null if that isn't known
- * @param read number of the stream's events up to the position; null like {@code behind}
- * @param consumers by name; empty in a list of groups
- * @param trouble why takes give nothing new, in words; empty if nothing is wrong
+ * @param behind number of events after the position; null if the stream's ordinals don't show it, or if the stream
+ *     can't be read now
+ * @param behindMs age of the oldest event after the position; 0 if there is none, and null if that isn't known
+ * @param read number of the stream's events up to the position; null whenever {@code behind} is
+ * @param consumers sorted by name; empty in a list of groups
+ * @param trouble a text that explains why takes deliver nothing new; empty if nothing is wrong
  * @param oldestPendingMs age of the lowest pending event; 0 if there is none, and null if that isn't known
  * @param waiting null unless the group has {@code order_key}
  * @param scheduled null unless the group has {@code due_at} or scheduled events
@@ -40,7 +41,7 @@ public record GroupInfo(
         @Nullable Scheduled scheduled) {
 
     /**
-     * The pending events that wait for their time.
+     * A summary of the pending events that wait for their due time.
      *
      * @param nextDueInMs null if there is none
      * @param firstOther as in {@link Waiting}. The same goes for {@code lastOther}
@@ -52,10 +53,12 @@ public record GroupInfo(
     }
 
     /**
-     * The pending events that have never been delivered.
+     * A summary of the pending events that wait for their key, and have never been delivered.
      *
-     * @param passed number of those up to the position. The others, which only a move back leaves, count for {@code behind}
-     * @param firstOther the lowest id of the other pending events; zero if there is none, and in a list of groups. The same goes for {@code lastOther}
+     * @param passed how many of them lie at or below the position. The others exist only after the group was moved
+     *     back, and count for {@code behind}
+     * @param firstOther the lowest id of the other pending events; zero if there is none, and in a list of groups. The
+     *     same goes for {@code lastOther}
      */
     public record Waiting(long count, long passed, Position firstOther, Position lastOther) {}
 
@@ -67,10 +70,10 @@ public record GroupInfo(
         return waiting == null ? 0 : waiting.passed;
     }
 
-    /** @param idleMs time since its last call */
+    /** @param idleMs time since the consumer's last call */
     public record Consumer(String name, long pending, long idleMs) {}
 
-    /** The same group after a time in which nothing has happened. */
+    /** Returns this status as it would be after {@code ms} without any change. */
     public GroupInfo later(long ms) {
         Long older = behindMs == null || behindMs == 0 ? behindMs : Long.valueOf(behindMs + ms);
         return new GroupInfo(
@@ -94,12 +97,12 @@ public record GroupInfo(
                 scheduled);
     }
 
-    /** True if somebody has to act: the group has dead letters, or can't deliver. */
+    /** True if the group needs an operator: it has dead letters, or can't deliver. */
     public boolean isInTrouble() {
         return dead > 0 || !trouble.isEmpty();
     }
 
-    /** Number of passed events that are accounted for not at all, or twice; must be 0. */
+    /** Number of passed events that are not accounted for, or are counted twice; must be 0. */
     public long mismatches() {
         return Math.abs(tally.passed() - tally.acknowledged() - tally.filtered() - tally.missed() - pending - dead);
     }

@@ -8,18 +8,27 @@ public final class GroupLimits {
 
     public static final int GROUPS_MAX = 1_000;
 
-    /** Above this number, a group forgets the consumer without events that has been idle for longest. */
+    /**
+     * Most consumers of a group. Above this number, the group forgets the longest-idle consumer that has no pending
+     * events.
+     */
     public static final int CONSUMERS_MAX = 10_000;
 
     /** Most pending and dead events of a group. */
     public static final int KEPT_MAX = 100_000;
 
-    /** The same for all groups of a process. A kept event takes some 250 bytes, and all may take an eighth of the heap. */
+    /**
+     * Most pending and dead events of all groups of a process. Each takes about 250 bytes, and together they may take
+     * an eighth of the heap.
+     */
     public static final long PROCESS_KEPT_MAX =
             Math.min(1_000_000, Runtime.getRuntime().maxMemory() / 2_000);
 
     public static final int KEPT_BYTES = 250;
-    /** The last part of {@link #PROCESS_KEPT_MAX}, of which each group gets only {@link #KEPT_IN_RESERVE}. So a few groups can't stop all others. */
+    /**
+     * The last part of {@link #PROCESS_KEPT_MAX}. A group may use it only while it has fewer than {@link
+     * #KEPT_IN_RESERVE} events, so a few large groups can't stop all others.
+     */
     public static final long PROCESS_KEPT_RESERVE = PROCESS_KEPT_MAX / 16;
 
     public static final int KEPT_IN_RESERVE = 100;
@@ -39,7 +48,7 @@ public final class GroupLimits {
 
     private GroupLimits() {}
 
-    /** Heap of a consumer, roughly. */
+    /** Estimates the heap that a consumer takes, in bytes. */
     public static long consumerBytes(String name) {
         return 240 + 2L * name.length();
     }
@@ -54,7 +63,9 @@ public final class GroupLimits {
         }
     }
 
-    /** True for short text that can't disturb a page or a terminal. */
+    /**
+     * True if the text is short, and has no control or invisible characters that could disturb a page or a terminal.
+     */
     static boolean isPlain(String text) {
         return text.length() <= NAME_BYTES_MAX
                 && text.codePoints().noneMatch(GroupLimits::isUnseen)

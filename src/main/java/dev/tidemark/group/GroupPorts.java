@@ -6,14 +6,17 @@ import dev.tidemark.runtime.EventLoop;
 import dev.tidemark.runtime.MemoryUse;
 
 /**
- * The surroundings of a stream's groups.
+ * The services that a stream's groups run on.
  *
- * @param loop owns their state
+ * @param loop the event loop that owns the groups' state
  * @param memory the budget of the whole process
  */
 public record GroupPorts(EventLoop loop, Clock clock, ClientMemory memory, Notices notices) {
 
-    /** Number of pending and dead events in the loaded groups of the process. One with a key or a failure counts for more, by its heap. */
+    /**
+     * Number of pending and dead events in the loaded groups of the process, derived from their heap. An event with a
+     * key or a failure text counts as more than one.
+     */
     public long kept() {
         return memory.bytes(MemoryUse.PENDING) / GroupLimits.KEPT_BYTES;
     }

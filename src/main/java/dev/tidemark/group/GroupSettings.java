@@ -12,13 +12,15 @@ import org.jspecify.annotations.Nullable;
 /**
  * The settings of a group.
  *
- * @param ackWaitMs time after which a held event is due; {@link Units#NONE} for never
- * @param deliveriesMax an event that was given so often is dead instead of due; {@link Units#NONE} for never
- * @param pendingMax no new events are given while so many are pending
- * @param ordered true for one holder at a time
+ * @param ackWaitMs time after which an unacknowledged event is due again; {@link Units#NONE} for never
+ * @param deliveriesMax after this many deliveries, a failed event becomes dead instead of due; {@link Units#NONE} for
+ *     never
+ * @param pendingMax no new events are delivered while this many are pending
+ * @param ordered true if only one consumer at a time may hold events
  * @param filter null for all events; fixed at creation
- * @param orderKey the path of the key whose events go in turn; null for none; fixed at creation
- * @param waitingMax so many events may wait for their key outside {@code pendingMax}; 0 if it isn't set
+ * @param orderKey the path of a key; events with the same key are delivered one after the other. Null for none; fixed
+ *     at creation
+ * @param waitingMax this many events may wait for their key without counting for {@code pendingMax}; 0 if it isn't set
  * @param delayMs each event is due this long after its own time; 0 if it isn't set
  * @param dueAt the path of an event's due time; null for none; fixed at creation
  * @param paused true while takes and claims deliver nothing
@@ -59,7 +61,10 @@ public record GroupSettings(
         }
     }
 
-    /** Checks what only all settings of a group can tell, and a request with some changes can't. */
+    /**
+     * Checks the rules that need a group's complete settings, and so can't be checked on a request that changes only
+     * some.
+     */
     public void checkWhole() {
         if (waitingMax > 0 && orderKey == null) {
             throw Problem.badParameter("max_waiting", "max_waiting needs order_key; without it, use max_pending");
@@ -80,7 +85,7 @@ public record GroupSettings(
     }
 
     /**
-     * These settings with some replaced.
+     * Returns these settings with some replaced.
      *
      * @param changes by the names of {@link #written}: strings, whole numbers and booleans, or null for the default
      * @throws Problem bad request naming the setting and what is allowed
@@ -122,7 +127,7 @@ public record GroupSettings(
                 isSecond(all, "paused", "false", "true"));
     }
 
-    /** All settings as users write them. */
+    /** Returns all settings with the names and in the form that users write. */
     public Map<String, @Nullable Object> written() {
         Map<String, @Nullable Object> written = new LinkedHashMap<>();
         written.put("ack_wait", ackWaitMs == Units.NONE ? NONE : Units.formatDuration(ackWaitMs));
@@ -131,7 +136,7 @@ public record GroupSettings(
         written.put("ordered", ordered);
         written.put("filter", filter);
         written.put("on_gap", stopsAtGap ? "stop" : "continue");
-        // Older servers take an unknown setting in a journal for damage.
+        // Leave out unset newer settings, because older servers treat an unknown setting in a journal as damage.
         if (orderKey != null) {
             written.put(KeyPath.SETTING, orderKey);
         }

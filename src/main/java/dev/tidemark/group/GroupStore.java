@@ -7,10 +7,10 @@ import io.vertx.core.Future;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** The streams and journals of a shard. Any thread; futures complete on the caller's context. */
+/** The access of groups to a shard's streams and journals. Any thread; futures complete on the caller's context. */
 public interface GroupStore {
 
-    /** Comes before each call of a client; see {@link dev.tidemark.stream.Streams#use}. */
+    /** Records a use of the stream, before each call of a client; see {@link dev.tidemark.stream.Streams#use}. */
     default Future<?> use(StreamName stream) {
         return Future.succeededFuture();
     }
@@ -20,15 +20,15 @@ public interface GroupStore {
         return null;
     }
 
-    /** Null if there is no such stream. */
+    /** Returns the stream, or null if it doesn't exist. */
     @Nullable
     Source source(StreamName stream);
 
-    /** Null if the stream has never had a group. */
+    /** Returns the stream's journal, or null if the stream has never had a group. */
     @Nullable
     JournalLog journal(StreamName stream);
 
-    /** The stream's journal, which is created if there is none. */
+    /** Returns the stream's journal, and creates it if there is none. */
     Future<JournalLog> openJournal(StreamId stream);
 
     /** True if both a stream and its journal are idle. */

@@ -16,24 +16,30 @@ public interface JournalLog {
 
     Future<Reads.Scan> newestFirst();
 
-    /** Comes before the first record of a {@link dev.tidemark.event.StoredFormat}. Shuts older servers out, also from backups. */
+    /**
+     * Marks the journal with a {@link dev.tidemark.event.StoredFormat}, before its first record in that format. Older
+     * servers then refuse the data, also in backups.
+     */
     Future<Void> mark(int format);
 
-    /** Stores all records or none, if the journal still ends at {@code end}. Gives their ids. */
+    /** Appends all records or none, if the journal still ends at {@code end}. Returns their ids. */
     Future<List<Position>> append(List<byte[]> records, Position end);
 
-    /** Completes when the records up to an id would outlive a loss of Redis. */
+    /** Completes when the records up to an id would survive a loss of Redis. */
     Future<Void> archive(Position through);
 
     /** The position up to which both archive and tier have the records. */
     Position kept();
 
-    /** Names the first record of the newest snapshot. False if the next owner may be unable to read that, so that a new one is due. */
+    /**
+     * Declares that the newest snapshot begins at {@code first}, and so must stay readable. Returns false if the next
+     * owner may be unable to read it; the caller then writes a new snapshot.
+     */
     default Future<Boolean> hold(Position first) {
         return Future.succeededFuture(true);
     }
 
-    /** Lets the records up to a position go. */
+    /** Allows the records up to a position to be deleted. */
     void prune(Position through);
 
     Future<Void> delete();

@@ -8,10 +8,13 @@ import java.util.function.Predicate;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Warnings about groups and readers, for the health check and the log. Each ends by itself unless it is repeated. Any thread. */
+/**
+ * Holds warnings about groups and readers, for the health check and the log. Each warning expires unless it is
+ * repeated. Any thread.
+ */
 public final class Notices {
 
-    /** Lifetime of a warning about a state, which the next take meets again. */
+    /** Lifetime of a warning about a lasting condition. The next take renews the warning if the condition persists. */
     public static final long STATE_MS = 60_000;
 
     /** Lifetime of a warning about a loss. */
@@ -29,12 +32,19 @@ public final class Notices {
         this.clock = clock;
     }
 
-    /** @param subject the thing that the text tells of; it has one warning at a time */
+    /**
+     * Sets a warning, and logs it if it is new.
+     *
+     * @param subject the thing that the warning is about; each subject has one warning at a time
+     */
     public void warn(Object subject, String text, long lifetimeMs) {
         put(subject, text, lifetimeMs, text::equals);
     }
 
-    /** Warns of a state whose figures keep changing. The log gets a line only if the cause is new, which stands before the first semicolon. */
+    /**
+     * Sets a warning whose numbers keep changing. It is logged only if its cause, the text before the first semicolon,
+     * is new.
+     */
     public void renew(Object subject, String text) {
         String cause = text.substring(0, text.indexOf(';') + 1);
         put(subject, text, STATE_MS, before -> before.startsWith(cause));

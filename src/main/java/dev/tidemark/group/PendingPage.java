@@ -6,19 +6,22 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The answer to a {@link PendingQuery}.
+ * The response to a {@link PendingQuery}.
  *
  * @param more true if the limit has left events out
  */
 public record PendingPage(Generation generation, List<Event> events, boolean more) {
 
     /**
-     * @param consumer the one that has got the event last
+     * One pending or dead event.
+     *
+     * @param consumer the consumer that received the event last
      * @param givenMs time of that delivery, Unix milliseconds
      * @param dueInMs time until the event is due; 0 if it is, and -1 if it never will be
-     * @param reason why the event is dead: the consumer's words, {@code rejected} or {@code max_deliveries}; else empty
-     * @param failure the last reason that came with a release; empty if none has
-     * @param key the beginning of its {@code order_key}; null if it has none, or if that wasn't read
+     * @param reason why the event is dead: the consumer's text, {@code rejected} or {@code max_deliveries}; otherwise
+     *     empty
+     * @param failure the last reason that came with a release; empty if there was none
+     * @param key the beginning of the event's {@code order_key}; null if it has none, or if the key wasn't read
      */
     public record Event(
             Position id,

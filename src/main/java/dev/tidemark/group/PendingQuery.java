@@ -9,7 +9,7 @@ import org.jspecify.annotations.Nullable;
  * @param from inclusive
  * @param through inclusive
  * @param consumer null for all
- * @param idleMsMin leaves out events that were given less long ago
+ * @param idleMsMin leaves out events that were delivered more recently
  * @param limit at most {@link GroupLimits#KEPT_MAX}
  * @param withWaiting false leaves out the events in {@link State#WAITING} and {@link State#SCHEDULED}
  * @param withKeys true to read the events' keys, in a group with {@code order_key}
@@ -34,7 +34,7 @@ public record PendingQuery(
         this(dead, from, through, consumer, idleMsMin, limit, withWaiting, false);
     }
 
-    /** A request for events that have been delivered. */
+    /** Creates a request that lists only events that have been delivered. */
     public PendingQuery(
             boolean dead, Position from, Position through, @Nullable String consumer, long idleMsMin, int limit) {
         this(dead, from, through, consumer, idleMsMin, limit, false);

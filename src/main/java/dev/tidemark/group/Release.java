@@ -5,15 +5,15 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A request to take pending events from whoever has them. They then belong to {@link #NOBODY}, so that the removal of their last consumer
- * doesn't forget them.
+ * A request to take pending events away from any consumer that has them. They then belong to {@link #NOBODY}, so that
+ * they stay pending if their last consumer is removed.
  *
- * @param deliveries the count that the events get, whatever the cause says; null for none
- * @param forces true to make those of the stream's events pending that aren't
+ * @param deliveries a delivery count to set, which overrides the effect of the cause; null for none
+ * @param forces true to also make listed events pending that the stream has, but that aren't pending
  */
 public record Release(
         List<Position> ids, Cause cause, @Nullable Long deliveries, boolean forces) {
-    /** The consumer of such events. Any claim may have them, however short their idle time is. */
+    /** The consumer name of events without a consumer. Any claim may take them, however short their idle time is. */
     public static final String NOBODY = "";
 
     /** The reason why the work wasn't done. */
@@ -21,7 +21,7 @@ public record Release(
         /** The work wasn't tried, so the delivery doesn't count. */
         UNTRIED,
         FAILED,
-        /** The work can never succeed. The count becomes the greatest number. */
+        /** The work can never succeed. The delivery count is set to its maximum. */
         HOPELESS
     }
 

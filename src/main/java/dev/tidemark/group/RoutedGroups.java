@@ -12,7 +12,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * The groups of a cluster. Each call goes to the shard of its stream.
  *
- * @param shards gives the groups of a stream's shard, wherever that is
+ * @param shards returns the groups of a stream's shard, on whichever node that runs
  */
 public record RoutedGroups(Function<StreamName, Groups> shards) implements Groups {
 
@@ -65,7 +65,10 @@ public record RoutedGroups(Function<StreamName, Groups> shards) implements Group
         return at(group.stream()).settle(group, settle).recover(failure -> Future.failedFuture(explained(failure)));
     }
 
-    /** An older owner can't read a new verb. Clients would take that for a fault of the server, and repeat the call. */
+    /**
+     * Turns an older node's failure to parse {@code POSTPONE} into a conflict. Clients would otherwise see a server
+     * error, and repeat the call.
+     */
     private static Throwable explained(Throwable failure) {
         return String.valueOf(failure.getMessage()).contains("Verb has no POSTPONE")
                 ? new Problem(

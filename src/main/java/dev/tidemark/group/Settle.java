@@ -6,14 +6,15 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A verb for some events.
+ * A request to apply an action, the <i>verb</i>, to pending or dead events.
  *
  * @param consumer may be empty unless the verb is only for the holder
- * @param ids null stands for all dead events, and only goes with {@link Verb#RETRY}
- * @param delayMs for a release or a postponement; null gives a release a delay that grows with each delivery. With 0, a retry also ends delays
- * @param reason for a rejection, or the failure behind a release; may be empty
- * @param untried for a release: true if no handler has got the events, so that their delivery doesn't count
- * @param rest for a release
+ * @param ids null stands for all dead events, and is allowed only with {@link Verb#RETRY}
+ * @param delayMs the delay of a release or a postponement. With null, a release gets a delay that grows with each
+ *     delivery. With 0, a retry also ends delays
+ * @param reason the reason for a rejection, or the failure that caused a release; may be empty
+ * @param untried for a release: true if no handler has received the events, so that their delivery doesn't count
+ * @param rest for a release: the treatment of the consumer's other events
  */
 public record Settle(
         Verb verb,
@@ -24,14 +25,14 @@ public record Settle(
         boolean untried,
         Rest rest) {
 
-    /** The fate of the other events that the consumer holds. */
+    /** Says what a release does with the other events that the consumer holds. */
     public enum Rest {
         STAYS,
         /** They are due at once, and their delivery doesn't count. */
         UNTRIED,
-        /** The same, and the consumer's waiting takes end. */
+        /** Like {@link #UNTRIED}, and the consumer's waiting takes end. */
         LEAVES,
-        /** The same, and the group forgets the consumer's name. */
+        /** Like {@link #LEAVES}, and the group forgets the consumer's name. */
         LEAVES_FOR_GOOD;
 
         public boolean leaves() {
@@ -44,13 +45,16 @@ public record Settle(
         ACK,
         /** Makes events due after a delay. Holder only. */
         RELEASE,
-        /** Starts {@code ack_wait} again. Holder only. */
+        /** Restarts {@code ack_wait}. Holder only. */
         EXTEND,
         /** Makes events dead. Holder only. */
         REJECT,
-        /** Makes dead events due, with a count of 0. */
+        /** Makes dead events due, with a delivery count of 0. */
         RETRY,
-        /** Schedules events for the end of a delay. Their delivery doesn't count, and they keep their turn. Holder only. */
+        /**
+         * Schedules events for the end of a delay. Their delivery doesn't count, and they keep their position in the
+         * order of their key or group. Holder only.
+         */
         POSTPONE;
 
         public long delayMsMax() {
@@ -90,7 +94,7 @@ public record Settle(
         return verb == Verb.RETRY && Long.valueOf(0).equals(delayMs);
     }
 
-    /** A release of events that no handler has got. */
+    /** Creates a release of events that no handler has received. */
     public static Settle untried(String consumer, List<Position> ids, Rest rest) {
         return new Settle(Verb.RELEASE, consumer, ids, 0L, "", true, rest);
     }

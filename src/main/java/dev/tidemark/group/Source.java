@@ -20,21 +20,21 @@ public interface Source {
 
     Future<Void> open();
 
-    /** The position that a cursor or an id names. Fails if there is no such place in this stream. */
+    /** Parses a cursor or an id. Fails if it is no valid position in this stream. */
     Future<Position> resolve(String after);
 
-    /** Reads upwards to the present end. All that is gone above {@code after} comes as a gap. */
+    /** Reads upwards to the current end. All missing events above {@code after} are reported as gaps. */
     Future<Reads.Scan> above(Position after);
 
-    /** A gap of a page with its true end, if the page has told only the part that it passes. */
+    /** Extends a page's gap to the true end of its loss, because a page reports only the part that it passes. */
     Gap whole(Gap part);
 
-    /** Like {@link #above}, for metrics: a stream that nobody uses stays idle. */
+    /** Like {@link #above}, but for metrics: an idle stream stays idle. */
     default Future<Reads.Glance> glance(Position after) {
         return above(after).map(scan -> new Reads.Glance(scan, -1));
     }
 
-    /** Number of members of which a read takes a page at the same time. */
+    /** Number of pages that a read fetches at the same time: one for each member of a spread stream. */
     default int members() {
         return 1;
     }
@@ -44,7 +44,7 @@ public interface Source {
         return 0;
     }
 
-    /** Reads downwards from the present end. */
+    /** Reads downwards from the current end. */
     Future<Reads.Scan> newestFirst();
 
     /** The ordinal of the newest event; -1 if the stream isn't open, or if its ordinals don't rise with its ids. */
@@ -60,7 +60,7 @@ public interface Source {
     /**
      * Calls {@code advanced}, on any thread, whenever there may be more events.
      *
-     * @return ends the calls
+     * @return an action that ends the calls
      */
     Runnable follow(Runnable advanced);
 }

@@ -4,10 +4,12 @@ import dev.tidemark.event.id.Position;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The place behind which a group goes on.
+ * The position after which a group continues.
  *
- * @param after {@code earliest}, {@code latest}, a cursor, an id, or a time that begins with its date. An id or a cursor that is ahead of the stream is refused
- * @param position takes the place of {@code after} unless it is null. It may be anywhere; zero stands for the earliest event
+ * @param after {@code earliest}, {@code latest}, a cursor, an id, or a time that begins with its date. An id or a
+ *     cursor that is ahead of the stream is refused
+ * @param position if not null, it is used instead of {@code after}. Any value is allowed; zero stands for the earliest
+ *     event
  */
 public record Start(String after, @Nullable Position position) {
 

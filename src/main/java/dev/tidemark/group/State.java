@@ -4,16 +4,21 @@ import java.util.Locale;
 
 /** The state of an event that a group has passed, and that isn't acknowledged. All but the dead ones are pending. */
 public enum State {
-    /** A consumer works on it. */
+    /** A consumer has received the event, and works on it. */
     HELD,
-    /** It was released, and its delay isn't over. */
+    /** The event was released, and its delay isn't over. */
     DELAYED,
-    /** The next take gets it. */
+    /** The next take gets the event. */
     DUE,
     DEAD,
-    /** In a group with {@code order_key}: it has never been delivered. */
+    /**
+     * In a group with {@code order_key}: the event has never been delivered, and may have to wait for earlier ones of
+     * its key.
+     */
     WAITING,
-    /** It waits for the time of {@code due_at} or of a postponement, and then for a place in {@code max_pending}. */
+    /**
+     * The event waits for the time of {@code due_at} or of a postponement, and then for room in {@code max_pending}.
+     */
     SCHEDULED;
 
     public String text() {

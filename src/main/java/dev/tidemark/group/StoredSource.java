@@ -19,23 +19,23 @@ import dev.tidemark.stream.StreamSnapshot;
 import io.vertx.core.Future;
 import org.jspecify.annotations.Nullable;
 
-/** A stream of this shard, or a spread stream whose head is here. */
+/** The {@link Source} for a stream of this shard, or for a spread stream whose head is in this shard. */
 public final class StoredSource implements Source {
 
     private static final SubscribeRequest FROM_NOW =
             new SubscribeRequest("latest", -1, View.SEALED, false, SubscribeRequest.Slow.SKIP);
 
-    /** Pause before a subscription that has ended is begun again. */
+    /** Pause before a subscription that has ended is started again. */
     private static final long AGAIN_MS = 250;
 
     private final LiveStream stream;
     private final Reads reads;
     private final EventLoop.Current loops;
 
-    /** True once a glance has opened the stream. If it is closed later, all its events are archived. */
+    /** True once {@link #glance} has opened the stream. If the stream is closed later, all its events are archived. */
     private boolean wasOpen;
 
-    /** @param reads for a spread stream, those that merge its members */
+    /** @param reads for a spread stream, the reads that merge its members */
     public StoredSource(LiveStream stream, Reads reads, EventLoop.Current loops) {
         this.stream = stream;
         this.reads = reads;
@@ -65,7 +65,8 @@ public final class StoredSource implements Source {
 
     @Override
     public long erasures() {
-        // The count isn't stored. Earlier erasures are in the record, or in that of another member.
+        // The counter starts at 0 in each process. Add 1 if this stream's record, or another member's, may have earlier
+        // erasures.
         boolean hadNone = stream.erasure().isEmpty() && stream.membership() == null;
         return stream.erasures() + (hadNone ? 0 : 1);
     }
@@ -80,7 +81,7 @@ public final class StoredSource implements Source {
                 .map(valid -> after(after).bounds(id().generation()).after().position());
     }
 
-    /** A range of positions begins at the earliest event without a gap, and a cursor doesn't. */
+    /** Starts at zero with a cursor, because a range of positions would skip expired events without a gap. */
     @Override
     public Future<Reads.Scan> above(Position after) {
         return after.equals(Position.ZERO)
@@ -146,7 +147,7 @@ public final class StoredSource implements Source {
         return members::end;
     }
 
-    /** Follows all members, for as long as it takes. One event loop. */
+    /** Follows all members of a spread stream, and subscribes again whenever the subscription ends. One event loop. */
     private final class Members {
         private final Runnable advanced;
         private Runnable cancel = () -> {};

@@ -6,12 +6,14 @@ import java.util.List;
 /**
  * A consumer's request for events.
  *
- * @param max most events. With 0, nothing is taken, and the answer comes once there is something to take
- * @param bytesMax the answer ends with the event that reaches this many bytes of JSON
- * @param waitMs longest wait for the first event; 0 to answer as soon as the stream's end is known
+ * @param max most events. With 0, nothing is taken, and the response comes once there is something to take
+ * @param bytesMax the response ends with the event that reaches this many bytes of JSON
+ * @param waitMs longest wait for the first event; 0 to respond as soon as the stream's end is known
  * @param ack events to acknowledge first
- * @param ticket a random number other than 0 that names this take. A second take with the same ticket withdraws the first
- * @param waitsOn true to wait also if the group is done with a finished stream, for a client that couldn't be told
+ * @param ticket a random number other than 0 that identifies this take. A second take with the same ticket withdraws
+ *     the first
+ * @param waitsOn true to wait even if the group is done with a finished stream, for a client whose protocol can't
+ *     report that
  */
 public record Take(
         String consumer,
@@ -26,7 +28,10 @@ public record Take(
     /** The way in which a consumer works. */
     public enum Mode {
         PLAIN,
-        /** It takes ahead of its work. So it gets an event that goes alone only when it holds no other, and then no other. */
+        /**
+         * The consumer prefetches events. An event that must be delivered alone comes only when the consumer holds no
+         * other, and no other comes while it holds that one.
+         */
         AHEAD,
         /** The events count as acknowledged at once. */
         NO_ACK
@@ -45,7 +50,7 @@ public record Take(
         ack = List.copyOf(ack);
     }
 
-    /** The same take, after its acknowledgements were applied. */
+    /** Returns this take without its acknowledgements, for use after they were applied. */
     public Take withoutAck() {
         return ack.isEmpty() ? this : new Take(consumer, max, bytesMax, waitMs, List.of(), mode, ticket, waitsOn);
     }

@@ -6,13 +6,13 @@ import dev.tidemark.event.id.Generation;
 import java.util.List;
 
 /**
- * The answer to a {@link Take}.
+ * The response to a {@link Take}.
  *
- * @param events the due ones by id, then the new ones
- * @param deliveries for each event, how often it has been given, this time included
+ * @param events the due events by id, and then the new ones
+ * @param deliveries for each event, how often it has been delivered, this time included
  * @param gaps the missing events that the group has passed with this take
- * @param more true if the next take may find something at once, though this one has no events: it had {@code max} 0, or a filter has
- *     not reached the stream's end yet
+ * @param more true if the next take may find something at once, although this one has no events: it had {@code max} 0,
+ *     or a filter hasn't reached the stream's end yet
  * @param finished true if the group has passed the stream's finish, and nothing is pending. Such a take doesn't wait
  */
 public record Taken(

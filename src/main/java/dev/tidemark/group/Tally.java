@@ -1,12 +1,13 @@
 package dev.tidemark.group;
 
 /**
- * The events that a group is done with, since its creation. Events that a move skips aren't counted, and those that it repeats count again.
+ * A group's counts of events since its creation. Events that a move skips aren't counted, and those that it repeats
+ * count again.
  *
- * @param passed all events that the position has passed, pending and dead ones too
- * @param acknowledged those of a removed consumer count too
- * @param filtered those that didn't match
- * @param missed those that were gone. A gap of unknown size counts as one event
+ * @param passed all events that the position has passed, including pending and dead ones
+ * @param acknowledged acknowledged events, and the pending events of removed consumers
+ * @param filtered events that didn't match the filter
+ * @param missed events that were gone. A gap of unknown size counts as one event
  */
 public record Tally(long passed, long acknowledged, long filtered, long missed) {
 

@@ -8,15 +8,16 @@ import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Shares one connection among its subscriptions. Those that wait for its buffer get one batch each, in a rotating order. Only a few start or
- * read history at a time, so the connection needs no queue of events. On the connection's event loop.
+ * Shares one connection fairly among its subscriptions. Subscriptions that wait for room in the connection's buffer
+ * write one batch each, in rotation. A subscription also needs a <i>turn</i>, which is a permit, to start or to read
+ * history. There are only a few turns, so the connection needs no queue of events. Runs on the connection's event loop.
  */
 public final class ConnectionTurns {
     private static final int READS_MAX = 4;
     private static final int STARTS_MAX = 32;
-    /** Time after which a turn passes on, so that an unreachable shard blocks nobody. */
+    /** Time after which an unfinished turn is freed, so that an unreachable shard blocks no other subscription. */
     private static final long LAPSE_MS = 1_000;
-    /** Subscriptions that are served before the event loop can do other work. */
+    /** Most subscriptions that are served before the event loop can do other work. */
     private static final int ROUND_MAX = 256;
 
     private final BooleanSupplier isWritable;
@@ -35,7 +36,7 @@ public final class ConnectionTurns {
         this.loop = loop;
     }
 
-    // ---- for subscriptions. After a refusal, each gets a call of Subscription.drained in its turn.
+    // ---- for subscriptions. A refused one is queued, and Subscription.drained is called when it may try again.
 
     boolean mayWrite(Subscription one) {
         boolean may = isWritable.getAsBoolean() && (writers.isEmpty() || one.equals(served));
@@ -49,7 +50,11 @@ public final class ConnectionTurns {
         served = null;
     }
 
-    /** @param hasWoken true for the first events after a parking, which go before histories */
+    /**
+     * Takes a turn to read a page of history, or queues the subscription and returns null.
+     *
+     * @param hasWoken true if the subscription was parked just before; it then goes before those that read history
+     */
     Subscriber.@Nullable Turn toRead(Subscription one, boolean hasWoken) {
         return reads.take(one, hasWoken);
     }
@@ -66,7 +71,7 @@ public final class ConnectionTurns {
 
     // ---- rounds
 
-    /** Tells that the connection may take more. */
+    /** Reports that the connection may have room again, and schedules a round for the waiting subscriptions. */
     public void drained() {
         if (!isRoundDue && isWritable.getAsBoolean() && (!writers.isEmpty() || reads.isReady() || starts.isReady())) {
             isRoundDue = true;
@@ -98,10 +103,10 @@ public final class ConnectionTurns {
         return first;
     }
 
-    /** Some turns of one kind, and the subscriptions that wait for them. */
+    /** A fixed number of turns, for reads or for starts, and the subscriptions that wait for one. */
     private final class Line {
         private final Set<Subscription> waiting = new LinkedHashSet<>();
-        /** Those of them that go first. */
+        /** The waiting subscriptions that go first. */
         private final Set<Subscription> urgent = new LinkedHashSet<>();
 
         private int free;

@@ -8,11 +8,11 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The start of a subscription that runs elsewhere.
+ * The starting point of a subscription that a relay runs, on this node or another.
  *
- * @param cursor the place after {@code first}
- * @param gap to announce before all events; null if there is none
- * @param first to give before the events behind the cursor
+ * @param cursor the reader's position after the events in {@code first}
+ * @param gap a gap to report before all events; null if there is none
+ * @param first events to deliver before those after the cursor
  */
 public record FoundStart(
         LiveStream stream,

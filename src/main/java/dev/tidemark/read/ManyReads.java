@@ -8,22 +8,22 @@ import java.util.List;
 import java.util.function.BooleanSupplier;
 
 /**
- * The things that reads of many streams need besides {@link Reads}.
+ * The ports and settings that reads of many streams need besides {@link Reads}.
  *
  * @param idleMs {@code memory.idle_after}
  * @param hasRoomToFollow false while further subscriptions would crowd appends out of the links between nodes
  */
 public record ManyReads(Names names, long idleMs, BooleanSupplier hasRoomToFollow) {
-    /** Most streams of a page of tails, and of a connection. */
+    /** Most streams in one page of tails, and most subscriptions on one connection. */
     public static final int STREAMS_MAX = 1_000;
 
     private static final int COUNTED_AT_ONCE = 2_000;
 
-    /** Like {@link StreamNames#list}, but goes on without the shards that don't respond. */
+    /** Lists stream names like {@link StreamNames#list}, but continues without the shards that don't respond. */
     public interface Names {
         Future<Listed> list(List<String> prefixes, String after, int limit);
 
-        /** Counts the names page by page, so that other work has its turns. */
+        /** Counts the names page by page, so that the event loop can do other work in between. */
         default Future<Long> count(List<String> prefixes, EventLoop loop) {
             Promise<Long> total = Promise.promise();
             countOn(prefixes, "", 0, loop, total);
@@ -49,7 +49,7 @@ public record ManyReads(Names names, long idleMs, BooleanSupplier hasRoomToFollo
 
     public record Listed(List<String> names, List<Integer> missingShards) {}
 
-    /** For the streams of one shard. */
+    /** Creates the ports for the streams of a single shard. */
     public static ManyReads of(Streams streams, long idleMs) {
         return new ManyReads(
                 (prefixes, after, limit) ->

@@ -16,8 +16,9 @@ import java.util.Map;
 import java.util.function.Predicate;
 
 /**
- * Reads one page of tails. Short tails are read side by side. A long one is read when all entries before it are there, so a page holds at most
- * one beyond its size. On the caller's event loop.
+ * Reads the tails of many streams as one page. Tails are first read in parallel, each with a small limit of bytes. A
+ * tail that exceeds this limit is read again once all entries before it are ready, so a page exceeds its size by at
+ * most one long tail. Runs on the caller's event loop.
  */
 public final class ManyTails {
     public static final int N_MAX = 1_000;
@@ -26,18 +27,26 @@ public final class ManyTails {
     private static final int READS_MAX = 32;
     private static final long SHORT_BYTES = PAGE_BYTES / READS_MAX;
 
-    /** A read that outlasts a whole beat leaves its place to the next one, so that an unreachable shard holds up no other. */
+    /**
+     * Interval of the timer. A read that outlasts a whole interval stops counting against {@link #READS_MAX}, so that
+     * an unreachable shard holds up no other.
+     */
     private static final long BEAT_MS = 250;
 
     private static final int PAGE_BEATS = 20;
-    /** A read that is this old at the page's end has failed. A younger one is left to the next page. */
+    /**
+     * Age, in timer ticks, at which a read counts as failed when the page's time is up. A younger read is left to the
+     * next page.
+     */
     private static final int READ_BEATS = 10;
 
     /**
-     * @param names sorted, each once
-     * @param cursors the places from which unread events are counted
+     * A request for a page of tails.
+     *
+     * @param names sorted, without duplicates
+     * @param cursors the positions from which unread events are counted
      * @param bytesMax as for {@link Reads#tail}
-     * @param mayRead other streams look absent
+     * @param mayRead false for streams that the client has no right to; these are reported as not found
      */
     public record Query(
             List<StreamName> names,
@@ -54,9 +63,9 @@ public final class ManyTails {
     private final EventLoop loop;
     private final Promise<List<TailEntry>> result = Promise.promise();
     private final List<TailEntry> page = new ArrayList<>();
-    /** The entries that wait for an earlier one, by their numbers. */
+    /** Finished entries that wait for an earlier one, by the index of their name. */
     private final Map<Integer, TailEntry> early = new HashMap<>();
-    /** The beat in which each read under way began. */
+    /** The timer tick at which each running read began, by the index of its name. */
     private final Map<Integer, Integer> underWay = new HashMap<>();
 
     private int begun;
@@ -74,7 +83,10 @@ public final class ManyTails {
         held = memory.lease(MemoryUse.TAILS);
     }
 
-    /** The entries of the first names, at least one. The result's handler must count the memory that it keeps. */
+    /**
+     * Returns the entries of the first names, at least one. The memory lease ends with the result, so the caller must
+     * reserve memory for the entries that it keeps.
+     */
     public Future<List<TailEntry>> read() {
         cancelBeat = loop.schedule(BEAT_MS, this::beat);
         stepSoon();

@@ -13,11 +13,17 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 
-/** The parked subscriptions of one event loop. Those at the same cursor share a call of {@link Reads#await}. */
+/**
+ * Holds the parked subscriptions of one event loop. A parked subscription is only a cursor that waits for the next
+ * event, which lets its stream become idle. Subscriptions at the same cursor share one call of {@link Reads#await}.
+ */
 public final class Parking {
-    /** Length of one call. A change that no keeper reports, such as an unreachable Redis, is noticed within this time. */
+    /**
+     * Longest wait of one call. A change that no keeper reports, such as an unreachable Redis, is noticed within this
+     * time.
+     */
     private static final long POLL_MS = 20_000;
-    /** Heap of a call, which may outlast its subscriptions. */
+    /** Heap that is reserved for each call, because a call may outlast its subscriptions. */
     private static final int CALL_BYTES = 1 << 10;
 
     private record Place(StreamName name, Cursor cursor) {}
@@ -41,7 +47,10 @@ public final class Parking {
         return waiting.values().stream().mapToInt(Set::size).sum();
     }
 
-    /** Runs {@code wake} once, when a subscription from the cursor may have something to deliver. The result cancels that. */
+    /**
+     * Runs {@code wake} once, when a subscription from the cursor may have something to deliver. Run the result to
+     * cancel the wait.
+     */
     Runnable park(StreamName name, Cursor cursor, Runnable wake) {
         Set<Runnable> all = waiting.computeIfAbsent(new Place(name, cursor), place -> {
             loop.post(() -> poll(place));

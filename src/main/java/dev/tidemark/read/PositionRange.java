@@ -3,9 +3,10 @@ package dev.tidemark.read;
 import dev.tidemark.event.id.Position;
 
 /**
- * A range of a stream between two positions. There may be nothing at either of them.
+ * A range of a stream between two positions. Neither position needs to be the id of an event.
  *
- * @param after exclusive; {@link Position#ZERO} for the earliest event. Events that retention has removed before are no gap then
+ * @param after exclusive; {@link Position#ZERO} to begin at the earliest event, without a gap for events that retention
+ *     has already removed
  * @param through inclusive; {@link Position#MAX} for the tail
  * @param limit most events wanted; {@link Long#MAX_VALUE} for no limit
  * @param descending true for newest first

@@ -3,10 +3,11 @@ package dev.tidemark.read;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The result of {@link Reads#await}.
+ * The result of {@link Reads#await}, which says if a subscription may stay parked.
  *
- * @param seam that of a stream which has nothing after the cursor; null if it has, or if only a subscription can tell
- * @param isIdle true if a subscription would wake the stream
+ * @param seam the stream's seam, if the stream has nothing after the cursor; null if it has something, or if only a
+ *     subscription can find out
+ * @param isIdle true if the stream is idle, so that a subscription would wake it
  */
 public record Quiet(@Nullable Seam seam, boolean isIdle) {
     public static final Quiet NO = new Quiet(null, false);

@@ -10,14 +10,17 @@ import io.vertx.core.Promise;
 import java.util.concurrent.atomic.AtomicBoolean;
 import org.jspecify.annotations.Nullable;
 
-/** One call of {@link Reads#await}. Holds the stream's object, so that the stream wakes as that one. On the caller's event loop. */
+/**
+ * Runs one call of {@link Reads#await}, on the caller's event loop. The call holds a reference to the stream's object,
+ * so an idle stream wakes as the same object and notifies this watcher.
+ */
 final class QuietWait {
     private final StreamReads reads;
     private final LiveStream stream;
     private final @Nullable Cursor after;
     private final EventLoop loop;
     private final Promise<Quiet> result = Promise.promise();
-    /** Set by the stream's keeper. */
+    /** True while a notification from the stream's keeper waits for the event loop. */
     private final AtomicBoolean hasAdvanced = new AtomicBoolean();
 
     QuietWait(StreamReads reads, LiveStream stream, @Nullable Cursor after, EventLoop loop) {
@@ -31,7 +34,7 @@ final class QuietWait {
         if (waitMs == 0) {
             return Future.succeededFuture(knowsEnd() ? compare() : Quiet.NO);
         }
-        // An event that comes from here on is either seen by the comparison, or reported.
+        // Register before comparing: then each new event is either seen by the comparison or reported to the watcher.
         Runnable unwatch = stream.watch(this::advanced);
         Runnable cancel = loop.schedule(waitMs, () -> result.tryComplete(compare()));
         if (knowsEnd()) {

@@ -7,11 +7,14 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.atomic.LongAdder;
 
-/** Counts the events that readers were given, by the place that had them. Followers at the tail aren't readers. Any thread. */
+/**
+ * Metrics of reads: the number of events that came from memory, live log and archive, and the time to a read's first
+ * events. Events that followers get at the tail aren't counted. Any thread.
+ */
 public final class ReadFigures {
     private final Map<Place, OfPlace> places = new EnumMap<>(Place.class);
 
-    /** The places that hold events. */
+    /** The sources from which events are read. */
     public enum Place {
         MEMORY,
         LIVE,
@@ -38,17 +41,17 @@ public final class ReadFigures {
         of(place).events.add(count);
     }
 
-    /** Notes that the first events of a request came from there, after this time. */
+    /** Records the time from a request to its first events, which came from {@code place}. */
     public void first(Place place, long ns) {
         of(place).firstEvents.add(ns);
     }
 
-    /** Number of events that came from there. */
+    /** Number of events that were read from {@code place}. */
     public long events(Place place) {
         return of(place).events.sum();
     }
 
-    /** Times from a request to its first events, if these came from there. */
+    /** Times from a request to its first events, for requests whose first events came from {@code place}. */
     public DurationHistogram firstEvents(Place place) {
         return of(place).firstEvents;
     }

@@ -1,15 +1,16 @@
 package dev.tidemark.read;
 
 /**
- * Limits for what a reader takes at once, so that memory stays flat and event loops stay free.
+ * Limits on the work that a reader does at once, so that memory stays bounded and event loops stay responsive.
  *
  * @param pageEvents events of a page, unless the caller sets a number
  * @param pageBytes bytes of JSON of such a page
  * @param batchEvents events that a follower gets at once
  * @param batchBytes bytes of JSON that a follower gets at once
- * @param lagEventsMax events that a follower may be behind while nothing can be written to it; with more, the follower has fallen behind
+ * @param lagEventsMax most events that may wait for a follower whose connection is full; with more, the follower counts
+ *     as slow
  * @param fanOutPerTurn followers that are served before the event loop can do other work
- * @param retryMs pause before a subscription retries to read a part that was away
+ * @param retryMs pause before a subscription retries a read that failed, or whose source was unreachable
  */
 public record ReadPace(
         int pageEvents,

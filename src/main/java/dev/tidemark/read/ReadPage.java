@@ -11,10 +11,11 @@ import java.util.List;
  *
  * @param events in rising order
  * @param gaps the missing parts within this page, in reading order
- * @param cursor the place to go on from, exclusive: use this as {@code after}, or as {@code before} in a descending read
- * @param end true if the read ends here: at a bound, the tail or the limit, or because the next part is away
+ * @param cursor the position to continue from, exclusive: pass it as {@code after}, or as {@code before} in a
+ *     descending read
+ * @param end true if the read ends here: at a bound, the tail or the limit, or because the next events are unreachable
  * @param bounded true if the read ended at a bound or the tail
- * @param complete false if something couldn't be given for now, because a part is away
+ * @param complete false if some events can't be read for now, because their source is unreachable
  * @param skipped the events that a filter has left out since the last page
  */
 public record ReadPage(
@@ -34,20 +35,20 @@ public record ReadPage(
         gaps = List.copyOf(gaps);
     }
 
-    /** The same page with only some of its events. The others count as skipped. */
+    /** Returns this page with only the events in {@code kept}. The others count as skipped. */
     public ReadPage keeping(List<Slice> kept, long incomparable) {
         return new ReadPage(
                 kept, gaps, cursor, end, bounded, complete, skipped.plus(Skipped.between(events, kept, incomparable)));
     }
 
-    /** The same page, with more events that were left out on the way. */
+    /** Returns this page with {@code more} added to its skipped events. */
     public ReadPage skipping(Skipped more) {
         return more.events() == 0
                 ? this
                 : new ReadPage(events, gaps, cursor, end, bounded, complete, skipped.plus(more));
     }
 
-    /** Bytes of JSON that were looked at for this page. */
+    /** Bytes of JSON that were searched for this page, including the skipped events. */
     public long searchedBytes() {
         return Slice.jsonBytes(events) + skipped.bytes();
     }

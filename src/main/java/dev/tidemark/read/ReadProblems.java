@@ -5,11 +5,11 @@ import dev.tidemark.event.id.Generation;
 import dev.tidemark.event.id.Position;
 import dev.tidemark.event.id.Problem;
 
-/** Problems that end a read or a subscription, in the same words wherever it runs. */
+/** Creates the errors that end a read or a subscription, so that shards and relays use the same text. */
 public final class ReadProblems {
     private ReadProblems() {}
 
-    /** The reader's next events are gone. */
+    /** The error for a reader whose next events have expired or are missing. */
     public static Problem gone(Generation generation, Gap.Reason reason, Position earliest) {
         boolean hasExpired = reason == Gap.Reason.EXPIRED;
         String what = "events behind the position " + (hasExpired ? "were removed by retention" : "are missing");
@@ -27,7 +27,7 @@ public final class ReadProblems {
         return new Problem(Problem.Kind.OVERLOADED, "the subscriber is too slow; reconnect with the cursor to go on");
     }
 
-    /** The problem with which a failure ends a subscription. */
+    /** Converts any failure of a subscription into the error that its subscriber gets. */
     public static Problem ofSubscription(Throwable failure) {
         return failure instanceof Problem problem
                 ? problem

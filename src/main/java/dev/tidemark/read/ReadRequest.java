@@ -8,7 +8,7 @@ import dev.tidemark.read.merge.ReadRange;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The range of a stream that a client asked for; checked when the read starts.
+ * The range of a stream that a client asked for. The values are checked when the read starts.
  *
  * @param after cursor or event id as sent, exclusive; null for the start
  * @param before cursor or event id as sent, exclusive; null for the tail
@@ -16,10 +16,12 @@ import org.jspecify.annotations.Nullable;
  * @param toMs first {@code at} not wanted; null for no bound
  * @param limit most events wanted; {@link Long#MAX_VALUE} for no limit
  * @param descending true for newest first
- * @param view the events to see
- * @param continueOnGap true to go on at the earliest event if earlier ones were removed, instead of failing with EXPIRED
- * @param filter text of a filter, or null. Any part of the read may leave out events that don't match, except for the last one of each
- *     page, by which cursors move on. The caller drops the rest, and counts the limit
+ * @param view says if provisional events are included
+ * @param continueOnGap true to continue at the earliest event if earlier ones were removed, instead of failing with
+ *     EXPIRED
+ * @param filter text of a filter, or null. The filter is only a hint: the read may leave out events that don't match.
+ *     It keeps the last event of each page, so that cursors advance. The caller applies the filter exactly, and counts
+ *     the limit
  */
 public record ReadRequest(
         @Nullable String after,
@@ -32,7 +34,7 @@ public record ReadRequest(
         boolean continueOnGap,
         @Nullable String filter) {
 
-    /** A request for all events of the range. */
+    /** Creates a request without a filter. */
     public ReadRequest(
             @Nullable String after,
             @Nullable String before,
@@ -45,21 +47,23 @@ public record ReadRequest(
         this(after, before, fromMs, toMs, limit, descending, view, continueOnGap, null);
     }
 
-    /** The same range with a filter, and so without a limit. */
+    /**
+     * Returns the same range with a filter. The limit is removed, because only the caller knows how many events match.
+     */
     public ReadRequest thinnedBy(Filter by) {
         return new ReadRequest(after, before, fromMs, toMs, Long.MAX_VALUE, descending, view, continueOnGap, by.text());
     }
     /**
-     * The ends of a range.
+     * The two ends of a range, parsed.
      *
      * @param after exclusive
      * @param through inclusive; {@link Position#MAX} for the tail
      * @param fromEarliest true if the client named no start
-     * @param fromCursor true if the start is a place that a reader has reached, and not a time
+     * @param fromCursor true if the start is a cursor or an event id, and not a time
      */
     public record Bounds(Cursor after, Position through, boolean fromEarliest, boolean fromCursor) {}
 
-    /** @throws dev.tidemark.event.id.Problem bad request naming the parameter, or generation changed */
+    /** Parses the two ends of the range. */
     public Bounds bounds(Generation generation) {
         return ReadRange.bounds(this, generation);
     }

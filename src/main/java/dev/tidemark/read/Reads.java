@@ -9,25 +9,31 @@ import io.vertx.core.Future;
 import org.jspecify.annotations.Nullable;
 
 /**
- * All reads of streams. Called on any Vert.x context. Futures complete on that context and fail with a {@link dev.tidemark.event.id.Problem}
- * (not found, bad parameter, expired, ahead, generation changed, unavailable).
+ * The interface for all reads of streams. Call it on any Vert.x context. Futures complete on that context, and fail
+ * with a {@link dev.tidemark.event.id.Problem} (not found, bad parameter, expired, ahead, generation changed,
+ * unavailable).
  */
 public interface Reads {
     /**
-     * The newest {@code n} events.
+     * Reads the newest {@code n} events.
      *
      * @param n 0 to 10,000
-     * @param bytesMax most bytes of JSON; if there are more, the answer has the newest events that fit, and isn't complete
+     * @param bytesMax most bytes of JSON; if there are more, the result has the newest events that fit, and is marked
+     *     incomplete
      */
     Future<TailAnswer> tail(StreamName name, int n, View view, long bytesMax);
 
-    /** A {@link #tail} that doesn't count as a use of the stream. An idle stream stays idle, unless only an opening can tell its newest events. */
+    /**
+     * Reads a {@link #tail} without counting as a use of the stream. An idle stream stays idle, unless it must be
+     * opened to find its newest events.
+     */
     default Future<TailAnswer> peek(StreamName name, int n, View view, long bytesMax) {
         return tail(name, n, view, bytesMax);
     }
 
     /**
-     * Counts the events between a reader's place and a position. An idle stream stays idle, as with {@link #peek}.
+     * Counts the events after a reader's cursor, up to {@code through}. An idle stream stays idle, as with {@link
+     * #peek}.
      *
      * @param after cursor or event id as sent; null for the earliest event
      */
@@ -36,8 +42,9 @@ public interface Reads {
     }
 
     /**
-     * Waits until a stream has anything after a cursor, is deleted, or is in doubt. Doesn't count as a use or as a follower. Gives {@link Quiet#NO}
-     * at once for a stream that can't become idle.
+     * Waits until a stream has something after a cursor or is deleted, or until this node can't be sure that neither
+     * has happened. The call counts neither as a use nor as a follower. Returns {@link Quiet#NO} at once for a stream
+     * that can't become idle.
      *
      * @param after null for the stream's end, without a wait
      * @param waitMs longest wait; 0 for none
@@ -46,26 +53,35 @@ public interface Reads {
         return Future.succeededFuture(Quiet.NO);
     }
 
-    /** Starts a merge-read. Reads nothing before {@link Scan#next}. Fails if the range is wrong or its start is gone. */
+    /**
+     * Starts a range read. No events are read before {@link Scan#next}. Fails if the range is invalid, or if the events
+     * at its start are gone.
+     */
     Future<Scan> scan(StreamName name, ReadRequest request);
 
     /**
-     * Starts a merge-read of final events between two positions, wherever these lie. Nothing is refused because events are gone: the gaps
-     * stand in the pages.
+     * Starts a read of the final events between any two positions. Missing events never make this read fail: the pages
+     * report them as gaps.
      */
     Future<Scan> scan(StreamName name, PositionRange range);
 
     /**
-     * Starts a read of the final events above a position, which doesn't count as a use of the stream. An idle stream is read from its archive.
+     * Starts a read of the final events after a position, without counting as a use of the stream. An idle stream is
+     * read from its archive.
      *
-     * @param wasOpen true if the caller has seen the stream open, so that it is idle if it is closed now
+     * @param wasOpen true if the caller has seen the stream open; if the stream is closed now, it must then be idle
      */
     default Future<Glance> glance(StreamName name, Position after, boolean wasOpen) {
         return scan(name, new PositionRange(after, Position.MAX, Long.MAX_VALUE, false))
                 .map(scan -> new Glance(scan, -1));
     }
 
-    /** @param lastOrdinal that of the newest event, if the stream is idle and its ordinals rise with its ids; else -1 */
+    /**
+     * The result of {@link #glance}.
+     *
+     * @param lastOrdinal the newest event's ordinal, if the stream is idle and its ordinals rise with its ids;
+     *     otherwise -1
+     */
     record Glance(Scan scan, long lastOrdinal) {}
 
     /** See {@link dev.tidemark.stream.Streams#collected}. A node may learn only by a read that a stream is a collection. */
@@ -73,15 +89,15 @@ public interface Reads {
         return null;
     }
 
-    /** The same reads, but those of a collection don't wait for its copies. */
+    /** Returns a view of these reads in which a read of a collection doesn't wait for outstanding copies. */
     default Reads asStored() {
         return this;
     }
 
-    /** Number of the stream's final events. Fails if the live log is away. */
+    /** Counts the stream's final events. Fails if the live log is unreachable. */
     Future<Long> length(StreamName name);
 
-    /** One event with its exact bytes. Fails with not found, or expired if it was pruned. */
+    /** Reads one event with its exact bytes. Fails with not found, or with expired if the event was pruned. */
     Future<Event> event(StreamName name, String id);
 
     Future<Seam> seam(StreamName name);
@@ -92,7 +108,10 @@ public interface Reads {
     /** Starts a check of archive and live log. */
     Future<Verification> verify(StreamName name);
 
-    /** Begins a copy of what is archived above a position. Fails if that is ahead of the archive. */
+    /**
+     * Begins a copy of the archived events after a position, for a backup. Fails if the position is after the archive's
+     * end.
+     */
     Future<StreamCopy> copy(StreamName name, Position after);
 
     /**
@@ -101,23 +120,23 @@ public interface Reads {
      */
     Subscription subscribe(StreamName name, SubscribeRequest request, Subscriber subscriber);
 
-    /** A merge-read under way, pulled page by page. So memory stays flat, however long the range is. */
+    /** A running range read, which the caller pulls page by page. Its memory therefore doesn't grow with the range. */
     interface Scan {
 
         /**
-         * The next page. Don't call this before the last call has completed, nor after a page with {@code end}.
+         * Reads the next page. Don't call this before the last call has completed, nor after a page with {@code end}.
          *
          * @param eventsMax most events of the page
          * @param bytesMax the page ends with the event that reaches this many bytes of JSON
          */
         Future<ReadPage> next(int eventsMax, long bytesMax);
 
-        /** Number of members of which the scan reads a page at the same time. */
+        /** Number of pages that the scan reads at the same time: one for each member of a spread stream. */
         default int members() {
             return 1;
         }
 
-        /** Heap of the events that the scan has read ahead. */
+        /** Bytes of heap held by the events that the scan has read ahead. */
         default long keptBytes() {
             return 0;
         }

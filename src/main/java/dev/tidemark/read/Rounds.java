@@ -7,16 +7,23 @@ import java.util.List;
 import java.util.concurrent.atomic.AtomicBoolean;
 
 /**
- * Serves the followers of one stream on one event loop, with one round for all notifications since the last one.
+ * Schedules the delivery to the followers of one stream on one event loop. The followers are called members here. A
+ * <i>round</i> serves each member once, and covers all notifications since the last round.
  *
- * <p>A round serves some members in each turn, so that the loop is free in between. The pause between two rounds is four times as long as
- * the last round took, but at most {@link #PAUSE_NS_MAX}. With few members there is none.
+ * <p>A round serves only some members in each task, so that the loop can do other work in between. The pause after a
+ * round is four times as long as the round took, but at most {@link #PAUSE_NS_MAX}. Rounds with few members are so
+ * short that the pause is skipped.
  */
 public final class Rounds<M> {
     private static final long PAUSE_NS_MAX = 2_000_000;
-    /** Shortest pause that is made. Timers count milliseconds, so a shorter one would delay events by far more than it saves. */
+    /**
+     * Shorter pauses are skipped. Timers count milliseconds, so such a pause would delay events by far more than it
+     * saves.
+     */
     private static final long PAUSE_NS_MIN = 500_000;
-    /** Number of members that may have left before the list is cleaned between rounds. */
+    /**
+     * Departed members that the list tolerates, beyond one for each live member, before it is cleaned between rounds.
+     */
     private static final int LEFT_MAX = 16;
 
     /** The work of a round. */
@@ -34,7 +41,7 @@ public final class Rounds<M> {
     private final EventLoop loop;
     private final Clock clock;
     private final int membersPerTurn;
-    /** True if a round is due that hasn't begun. Any thread. */
+    /** True if a round was requested and hasn't begun. Any thread. */
     private final AtomicBoolean due = new AtomicBoolean();
 
     // The other fields belong to the loop.
@@ -59,7 +66,7 @@ public final class Rounds<M> {
         live++;
     }
 
-    /** Notes that a member has left. True if that was the last one. */
+    /** Records that a member has left. Returns true if no member remains. */
     public boolean leave() {
         live--;
         if (live > 0 && !inRound && members.size() > 2 * live + LEFT_MAX) {
@@ -68,7 +75,7 @@ public final class Rounds<M> {
         return live == 0;
     }
 
-    /** A copy of the members, perhaps with some that have left. */
+    /** Returns a copy of the list of members, which may include some that have left. */
     public List<M> members() {
         return List.copyOf(members);
     }

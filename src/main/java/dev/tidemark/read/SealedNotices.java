@@ -4,14 +4,17 @@ import dev.tidemark.event.chunk.Slice;
 import dev.tidemark.event.id.Position;
 import java.util.List;
 
-/** Decides when a subscriber that was given provisional events is told the frontier. Owned by its subscription. */
+/**
+ * Decides when to send a subscriber a {@code sealed} notice, which reports that provisional events up to the frontier
+ * are final now. Each instance belongs to one subscription.
+ */
 public final class SealedNotices {
-    /** Smallest step of the frontier that a subscriber is told of while some of its events are provisional. */
+    /** Least distance between two notices, as long as some delivered events stay provisional. */
     private static final long STEP_MS = 250;
 
-    /** The highest event that was provisional when it was given. */
+    /** The highest event that was provisional when it was delivered. */
     private Position provisionalMax = Position.ZERO;
-    /** The frontier that the subscriber knows of. */
+    /** The highest frontier that the subscriber knows. */
     private Position sealedThrough = Position.ZERO;
 
     /** The highest id among the provisional events; {@link Position#ZERO} if there are none. */
@@ -27,19 +30,19 @@ public final class SealedNotices {
         return highest;
     }
 
-    /** Notes that provisional events up to this id were given. */
+    /** Records that provisional events up to this id were delivered. */
     public void given(Position provisional) {
         provisionalMax = Position.max(provisionalMax, provisional);
     }
 
-    /** Notes a frontier that the subscriber knows without being told. */
+    /** Records a frontier that the subscriber knows without a notice. */
     public void knows(Position frontier) {
         sealedThrough = Position.max(sealedThrough, frontier);
     }
 
     /**
-     * True if the subscriber should be told the frontier now. Everything at or below the frontier must have been given. Counts the frontier
-     * as told.
+     * Returns true if the subscriber should get a notice of this frontier now, and then records the notice as sent. All
+     * events at or below the frontier must have been delivered.
      */
     public boolean seals(Position frontier) {
         boolean all = frontier.compareTo(provisionalMax) >= 0;

@@ -9,25 +9,28 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The place where a stream's archive ends and its live log begins. A position is {@link Position#ZERO} if there is no such event.
+ * The status of a stream: the point where its archive ends and its live log begins, with counts and sizes on both
+ * sides. A position is {@link Position#ZERO} if there is no such event.
  *
- * @param earliest oldest event that can still be given
+ * @param earliest oldest event that can still be read
  * @param watermark W; in a shard of a cluster, only as far as the tier has the events
  * @param firstLive oldest event in the live log
  * @param frontier position up to which order is final
  * @param tail newest acknowledged event
  * @param liveEvents number of entries in the live log, as far as known
  * @param archivedEvents number of events in the archive
- * @param appended number of events that were ever appended, or in an adopted stream, of those that are there; 0 if the stream isn't open
+ * @param appended number of events that were ever appended; in an adopted stream, the number that are stored now; may
+ *     be 0 if the stream isn't open
  * @param liveBytes memory of the live log as Redis estimates it
  * @param archiveBytes bytes of the archive's files, up to their last events
- * @param newestFileBytes the part of these that is never pruned
+ * @param newestFileBytes the part of {@code archiveBytes} that is never pruned
  * @param foldLagMs age of the oldest acknowledged event above W, by the stream clock; 0 if there is none
  * @param lastFold outcome of the last fold
- * @param overRetained number of entries that retention wants gone but that aren't folded yet
- * @param losses lost parts that are known without reading: with whole files of the archive, or found by the last start
- * @param generation the stream's incarnation
- * @param missingMembers the members of a spread stream that didn't answer, and so count in no figure here
+ * @param overRetained number of entries that retention would trim, but that aren't folded yet
+ * @param losses the gaps that are known without reading events: missing archive files, and the losses that the stripes'
+ *     owners list
+ * @param generation the stream's generation
+ * @param missingMembers the members of a spread stream that didn't respond; the other fields leave them out
  * @param finish null unless the stream is known to be finished
  * @param erased null if no event was ever erased
  */
@@ -52,9 +55,11 @@ public record Seam(
         @Nullable Finish finish,
         @Nullable Erased erased) {
     /**
+     * A summary of the stream's erasures.
+     *
      * @param through the horizon
      * @param highest the newest erased event
-     * @param isSweeping true while files may have erased payloads
+     * @param isSweeping true while files may still hold erased payloads
      */
     public record Erased(Position through, Position highest, boolean isSweeping) {
         public static @Nullable Erased of(Erasure erasure) {
@@ -69,7 +74,7 @@ public record Seam(
         }
     }
 
-    /** The seam of a stream that wasn't found. Its generation only stands in for one. */
+    /** A placeholder for the seam of a stream that wasn't found. Its generation has no meaning. */
     public static final Seam UNKNOWN = new Seam(
             Position.ZERO,
             Position.ZERO,
@@ -90,7 +95,7 @@ public record Seam(
             List.of(),
             null,
             null);
-    /** True if a reader at this position has got all that the stream will ever have. */
+    /** True if the stream is finished, and a reader at this position has received all its events. */
     public boolean isFinishedAt(Position position) {
         return finish != null && finish.isReached(position);
     }

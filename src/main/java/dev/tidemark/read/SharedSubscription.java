@@ -15,8 +15,9 @@ import java.util.function.BiFunction;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One of many subscriptions on a connection. It takes {@link ConnectionTurns} with the others, and parks while its stream is quiet, so that the stream
- * can become idle. The subscriber notices neither.
+ * One of many subscriptions on a connection. This class wraps an ordinary subscription, and shares the connection with
+ * the others through {@link ConnectionTurns}. While the stream has no new events, it <i>parks</i>: it closes the
+ * ordinary subscription and keeps only the cursor, so that the stream can become idle. The subscriber notices neither.
  *
  * <pre>
  *   QUEUED ──a turn──> STARTING ──hello──> RUNNING
@@ -24,10 +25,10 @@ import org.jspecify.annotations.Nullable;
  *     '─────news────── PARKED <───────────────'
  * </pre>
  *
- * On the connection's event loop.
+ * Runs on the connection's event loop.
  */
 public final class SharedSubscription implements Subscription, Subscriber {
-    /** Looks at the cursor within {@link Parking#idleMs}. */
+    /** Number of times that the cursor is checked for progress within {@link Parking#idleMs}. */
     private static final int LOOKS = 4;
 
     private enum State {
@@ -45,12 +46,12 @@ public final class SharedSubscription implements Subscription, Subscriber {
     private final Parking parking;
 
     private State state = State.QUEUED;
-    /** Ends the turn, the timer or the wait of the present state. */
+    /** Cleans up the current state: ends its turn, its timer or its wait. */
     private Runnable leave = () -> {};
 
     private SubscribeRequest request;
     private @Nullable Subscription running;
-    /** The stream as the subscriber knows it; null before the hello. */
+    /** The stream that the last hello named to the subscriber; null before the first hello. */
     private @Nullable StreamId greeted;
 
     private Cursor parkedAt = NOWHERE;
@@ -139,7 +140,10 @@ public final class SharedSubscription implements Subscription, Subscriber {
 
     // ---- parking
 
-    /** Goes by the cursor, which events also move that a filter leaves out. */
+    /**
+     * Checks periodically if the cursor has moved, and parks once it has stood still for the idle time. The cursor is
+     * checked instead of the deliveries, because events that a filter leaves out also move it.
+     */
     private void watch(Cursor seen, int look) {
         leave = parking.loop.schedule(Math.max(1, parking.idleMs / LOOKS), () -> {
             if (state != State.RUNNING) {

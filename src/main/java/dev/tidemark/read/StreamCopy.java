@@ -14,15 +14,15 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A copy of a stream's archive for a backup, pulled piece by piece and read on workers. Nothing is read before it is asked for. Events that
- * left the local disk come as the tier has them.
+ * Copies a part of a stream's archive as one segment, for a backup. The caller pulls the bytes piece by piece, and
+ * workers read each piece on demand. Events that have left the local disk are copied from the tier's segment.
  */
 public final class StreamCopy {
     private final StreamSource source;
     private final ArchiveCopy copy;
     private final Position after;
     private int format = 1;
-    /** Null before the first piece. */
+    /** The source of the next pieces; null before the first piece. */
     private @Nullable Supplier<byte[]> pieces;
 
     private StreamCopy(StreamSource source, Position after) {
@@ -53,12 +53,18 @@ public final class StreamCopy {
         return source.onWorker(copy::record);
     }
 
-    /** The next bytes of the segment; none at its end. Don't call this before the last call has completed. */
+    /**
+     * Reads the next bytes of the segment, or an empty array at its end. Don't call this before the last call has
+     * completed.
+     */
     public Future<byte[]> next() {
         return source.onWorker(() -> pieces == null ? first() : pieces.get());
     }
 
-    /** Names the newest {@link StoredFormat} that the client reads, before the first piece. Otherwise that is 1. */
+    /**
+     * Sets the newest {@link StoredFormat} that the client can read. Call this before the first piece. The default is
+     * 1.
+     */
     public StreamCopy inFormat(int newest) {
         format = newest;
         return this;
@@ -68,7 +74,7 @@ public final class StreamCopy {
         boolean isJournal = source.stream().name().isJournal();
         int needed = FormatMark.neededFor(copy.record());
         if (needed > Math.max(format, isJournal ? StoredFormat.GROUPS : StoredFormat.PIECES)) {
-            // That client wouldn't mark its backup, and an older server would misread the events.
+            // Such a client wouldn't mark the backup with the format, so an older server would misread the events.
             throw new Problem(
                     Problem.Kind.CONFLICT,
                     (isJournal ? "the groups of this stream have" : "this stream has") + " format " + needed
@@ -84,7 +90,7 @@ public final class StreamCopy {
         if (copied == null) {
             SegmentPacker local = new SegmentPacker(copy);
             byte[] piece = local.next();
-            // The file may have left the disk before it was read.
+            // Check the tier again, because the file may have left the disk just before it was read.
             copied = ofTier(erasure);
             if (copied == null) {
                 pieces = local::next;
@@ -95,7 +101,7 @@ public final class StreamCopy {
         return copied.get();
     }
 
-    /** Null if the local disk has the next event. */
+    /** Returns the pieces of the tier's segment, or null if the local disk has the next event. */
     private @Nullable Supplier<byte[]> ofTier(Erasure erasure) {
         return format < StoredFormat.BLOCKS
                 ? source.archive().copiedPlainSegment(after)

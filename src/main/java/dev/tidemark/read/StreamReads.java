@@ -46,12 +46,18 @@ import java.util.function.Supplier;
 import java.util.function.ToLongFunction;
 import org.jspecify.annotations.Nullable;
 
-/** Reads the streams of this process. */
+/**
+ * Implements {@link Reads} for the streams of one shard. Each call finds the stream, builds a {@link StreamSource} for
+ * it, and passes that to the class for this kind of read.
+ */
 public final class StreamReads implements Reads, Audits.Port {
     private static final long CATCH_UP_LOOK_MS = 20;
     private static final int CATCH_UP_LOOKS = 100;
 
-    /** Most pages of entries that an audit counts in a stripe: when a client asks for the audit, and in the background. */
+    /**
+     * Most pages of entries that an audit counts in a stripe. The first limit is for a client's request, the second for
+     * background audits.
+     */
     private static final int AUDIT_PAGES_ASKED = 4_000;
 
     private static final int AUDIT_PAGES = 40;
@@ -66,21 +72,23 @@ public final class StreamReads implements Reads, Audits.Port {
     private final OverhangingLosses.Indexes lossIndexes = new OverhangingLosses.Indexes();
 
     /**
-     * The ports of reading.
+     * The parts of the shard that reads use.
      *
-     * @param streams the streams of this process
-     * @param archives gives the archive of a stream, cheaply; fails with NOT_FOUND if the stream was deleted. Its figures are up to date once
-     *     a stripe of the stream has been opened, or once {@link ArchiveReader#open} has been called
+     * @param streams the shard's streams
+     * @param archives returns a stream's archive, cheaply; fails with NOT_FOUND if the stream was deleted. The
+     *     archive's counts are up to date once a stripe of the stream has been opened, or once {@link
+     *     ArchiveReader#open} has been called
      * @param liveLog reads Redis
      * @param workers run the reads of archives
      * @param farWorkers run the reads that may have to wait for another machine
-     * @param searchWorkers run the reads of archives that have a filter. Such reads keep a core busy, so these workers are few
+     * @param searchWorkers run the reads of archives that have a filter. Such reads keep a core busy, so these workers
+     *     are few
      * @param tails asks keepers for tails
      * @param tailTimeoutMs longest time that a keeper may take for a tail
      * @param loops the event loops of subscriptions
-     * @param folds the state of a stream's folding, for seams; no I/O
-     * @param behind number of entries of an adopted stream that Redis has and that weren't read yet; -1 if Redis is away,
-     *     and less before the first poll
+     * @param folds the status of a stream's folds, for seams; no I/O
+     * @param behind number of entries of an adopted stream that Redis has and that weren't read yet; -1 if Redis is
+     *     unreachable, and below -1 before the first poll
      * @param clock the clock of the process
      */
     public record Ports(
@@ -139,7 +147,10 @@ public final class StreamReads implements Reads, Audits.Port {
                         found.map(Future::succeededFuture).orElseGet(() -> ordinaryTail(source, n, view, bytesMax)));
     }
 
-    /** True if a stream is idle, and nobody can have an event of it above its watermark. Without I/O. Any thread. */
+    /**
+     * True if the archive has all events of a stream: the stream is idle, and no other owner can have appended to it.
+     * No I/O. Any thread.
+     */
     public boolean endsInArchive(LiveStream stream) {
         return endsInArchive(stream, ports.archives().apply(stream));
     }
@@ -152,13 +163,16 @@ public final class StreamReads implements Reads, Audits.Port {
         return tail(source, n, view, bytesMax).map(answer -> upToDate(source.stream(), answer));
     }
 
-    /** Marks the answer if events may have come that memory doesn't show. */
+    /** Marks the tail as incomplete if there may be newer events than memory has. */
     private TailAnswer upToDate(LiveStream stream, TailAnswer answer) {
         long behind = stream.id().generation().isAdopted() ? ports.behind().applyAsLong(stream) : 0;
         return behind == 0 && isUpToDate(stream) ? answer : answer.incomplete(Math.max(0, behind));
     }
 
-    /** False if events may have come that memory doesn't show. */
+    /**
+     * False if there may be newer events than memory has, because the stream may have another owner or a keeper is
+     * late.
+     */
     private boolean isUpToDate(LiveStream stream) {
         return stream.isOurs() && stream.isKept(ports.tailTimeoutMs());
     }
@@ -166,7 +180,7 @@ public final class StreamReads implements Reads, Audits.Port {
     private Future<TailAnswer> tail(StreamSource source, int n, View view, long bytesMax) {
         if (source.stream().stripes() == 1 || !source.snapshot().isOpen()) {
             Future<TailAnswer> read = TailRead.read(source, n, view, bytesMax);
-            // What is in memory is there at once.
+            // A read that is already complete came from memory. Only a tail from storage is worth caching.
             return read.isComplete() ? read : read.onSuccess(answer -> remember(source.stream(), answer));
         }
         EventLoop loop = ports.loops().loop();
@@ -184,7 +198,10 @@ public final class StreamReads implements Reads, Audits.Port {
         return scan(name, request, CATCH_UP_LOOKS);
     }
 
-    /** Gives an adopted stream a moment to catch up with its key, as after its adoption. The read is incomplete if that isn't enough. */
+    /**
+     * Starts a range read. An adopted stream first gets a moment to catch up with its Redis key, as it must after its
+     * adoption. The read is incomplete if that time isn't enough.
+     */
     private Future<Scan> scan(StreamName name, ReadRequest request, int looksLeft) {
         return with(name, source -> {
             long behind = source.generation().isAdopted() ? ports.behind().applyAsLong(source.stream()) : 0;
@@ -253,7 +270,10 @@ public final class StreamReads implements Reads, Audits.Port {
                         .run(waitMs));
     }
 
-    /** True if a stream is idle or can become so, and its next event would come here. */
+    /**
+     * True if a subscription to the stream may park: the stream is idle or can become idle, and this shard would see
+     * its next event.
+     */
     boolean mayPark(LiveStream stream) {
         return !stream.isDeleted()
                 && stream.settings().arrivesInOrder()
@@ -268,8 +288,9 @@ public final class StreamReads implements Reads, Audits.Port {
     }
 
     /**
-     * One page of this very stream, with all that is gone in its range as gaps. Doesn't count as a use, and doesn't wait for an expiry. An idle
-     * stream is opened only if its archive may lack something.
+     * Reads one page of the given stream object, without a look-up by name, and reports all missing events of the range
+     * as gaps. The call doesn't count as a use, and doesn't wait for an expiry. An idle stream is opened only if its
+     * archive may lack something.
      */
     public Future<ReadPage> pageOf(LiveStream stream, PositionRange range, long bytesMax) {
         StreamSource source = source(stream);
@@ -307,7 +328,10 @@ public final class StreamReads implements Reads, Audits.Port {
         return id;
     }
 
-    /** Doesn't count as a use. Otherwise a list that is polled would keep its streams awake. */
+    /**
+     * Reads the seam. This doesn't count as a use, because a client that polls a list of streams would keep them all
+     * awake.
+     */
     @Override
     public Future<Seam> seam(StreamName name) {
         return look(
@@ -317,12 +341,13 @@ public final class StreamReads implements Reads, Audits.Port {
                         : source.open().compose(opened -> seams.read(source)));
     }
 
-    /** Opens a stream if that is possible, and tells where it stands. */
+    /** Opens a stream if possible, and returns its current positions. */
     public Future<StreamState> state(StreamName name) {
         return with(
                 name,
                 source -> source.open().map(opened -> {
-                    // Every event that the seam's frontier has passed is at or below the arrival.
+                    // Read the seam before the snapshot, so that the arrival position covers every event up to the
+                    // seam's frontier.
                     Seam seam = seams.of(source);
                     StreamSnapshot snapshot = source.snapshot();
                     return new StreamState(
@@ -381,7 +406,7 @@ public final class StreamReads implements Reads, Audits.Port {
             try {
                 return begin.get();
             } catch (Problem noStream) {
-                // The subscriber learns that below, once its session has the subscription.
+                // The code below reports this to the subscriber, after its session has received the subscription.
             }
         }
         PendingSubscription pending = new PendingSubscription();
@@ -391,10 +416,10 @@ public final class StreamReads implements Reads, Audits.Port {
 
     private Subscription subscribe(
             StreamSource source, SubscribeRequest request, Subscriber subscriber, EventLoop loop) {
-        // The first events may come long after the request.
+        // Don't measure the time to the first events, because they may be appended long after the request.
         source.countIn(figures, null);
         if (request.slow() != SubscribeRequest.Slow.ARCHIVE) {
-            // Such a subscriber counts as slow once its next event has left memory.
+            // Such a subscriber counts as slow once its next event has left memory, so keep as many events as allowed.
             source.stream().isReadTo(Integer.MAX_VALUE);
         }
         StreamSubscription subscription = new StreamSubscription(source, request, subscriber, seams, pace, feeds, loop);
@@ -402,7 +427,7 @@ public final class StreamReads implements Reads, Audits.Port {
         return subscription;
     }
 
-    /** Finds where a subscription begins that another node runs, or this node's relay. */
+    /** Finds the starting point of a subscription that a relay runs, on this node or another. */
     public Future<FoundStart> start(StreamName name, SubscribeRequest request) {
         return with(
                 name,
@@ -423,7 +448,7 @@ public final class StreamReads implements Reads, Audits.Port {
         return source(stream).eventsThrough(event);
     }
 
-    /** The seam from the figures that are known here, without I/O. Any thread. */
+    /** Computes the seam from the values in memory, without I/O. Any thread. */
     public Seam knownSeam(LiveStream stream) {
         return seams.of(source(stream));
     }
@@ -435,7 +460,7 @@ public final class StreamReads implements Reads, Audits.Port {
         return folded ? 0 : knownSeam(stream).foldLagMs();
     }
 
-    /** The time from which {@link #foldLagMs} counts, Unix milliseconds. */
+    /** The current time on the clock that {@link #foldLagMs} uses, Unix milliseconds. */
     public long nowMs() {
         return ports.clock().wallMs();
     }
@@ -445,7 +470,7 @@ public final class StreamReads implements Reads, Audits.Port {
         return feeds.subscriptions();
     }
 
-    /** Number of subscriptions that are given history, from their start or because they fell behind. Any thread. */
+    /** Number of subscriptions that are reading history, since their start or because they fell behind. Any thread. */
     public long subscriptionsBehind() {
         return feeds.behind();
     }
@@ -485,7 +510,7 @@ public final class StreamReads implements Reads, Audits.Port {
                                 : failure));
     }
 
-    /** Has the events counted that this read gives, and the time to the first ones. */
+    /** Makes the source record metrics: the events that it reads, and the time to the first ones. */
     private StreamSource counted(StreamSource source) {
         source.countIn(figures, ports.clock());
         return source;

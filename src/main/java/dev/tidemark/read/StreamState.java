@@ -3,7 +3,7 @@ package dev.tidemark.read;
 import dev.tidemark.event.id.Position;
 
 /**
- * Where a stream stands at one moment, for a reader on another node.
+ * The positions of a stream at one moment, for a reader on another node.
  *
  * @param arrived entry id of the newest event in the first stripe; {@link Position#ZERO} if there is none
  * @param expired position up to which retention has removed events; {@link Position#ZERO} if it never has

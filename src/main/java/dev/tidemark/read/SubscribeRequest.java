@@ -3,7 +3,7 @@ package dev.tidemark.read;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The start of a subscription, and the way to follow.
+ * A request for a subscription: its starting point, and its treatment of gaps and of a slow subscriber.
  *
  * @param after cursor or event id as sent, or {@code earliest} or {@code latest}; null with {@code tail}
  * @param tail number of newest events to begin with; -1 if the client didn't ask for that
@@ -16,7 +16,7 @@ public record SubscribeRequest(@Nullable String after, int tail, View view, bool
     public enum Slow {
         /** Serve the subscriber from storage at its own pace. */
         ARCHIVE,
-        /** Jump to the tail, and tell the subscriber. */
+        /** Jump to the tail, and report the skipped events as a gap. */
         SKIP,
         /** Close the subscription with a cursor. */
         CLOSE

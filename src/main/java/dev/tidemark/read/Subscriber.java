@@ -15,30 +15,38 @@ public interface Subscriber {
     void hello(StreamId stream, Cursor cursor, Seam seam);
 
     /**
-     * Gives events in order. Followers of one stream at the same position get the same list object, so that its encoding can be shared.
+     * Delivers events in order. Followers of one stream at the same position get the same list object, so that they can
+     * share its encoding.
      */
     void events(List<Slice> events);
 
     void caughtUp(Cursor cursor);
 
     /**
-     * Tells that order is final up to {@code through}, and that everything up to there has been given. Only for streams with provisional
-     * events.
+     * Reports that the order is final up to {@code through}, and that all events up to there have been delivered. Only
+     * streams with provisional events call this.
      */
     void sealed(Position through);
 
     void fellBehind(Cursor cursor);
 
-    /** @param earliest the oldest event that can be given */
+    /**
+     * Reports missing events.
+     *
+     * @param earliest the oldest event that can still be read
+     */
     void gap(Gap gap, Position earliest);
 
     /**
-     * Tells that the subscription is over: the stream was deleted, a problem came up, or the server stops. A new subscription can resume
-     * from {@code cursor}.
+     * Reports that the subscription is over: the stream was deleted, an error occurred, or the server stops. A new
+     * subscription can resume from {@code cursor}.
      */
     void closed(Problem problem, Cursor cursor);
 
-    /** Like {@link #closed}, because no node can give the stream for now. Even a client that got no hello should come again. */
+    /**
+     * Like {@link #closed}, for the case that no node can serve the stream for now. The client should reconnect, even
+     * if it got no hello.
+     */
     default void interrupted(Problem problem, Cursor cursor) {
         closed(problem, cursor);
     }
@@ -46,16 +54,22 @@ public interface Subscriber {
     /** True if more may be written now. When this becomes true again, the session calls {@link Subscription#drained}. */
     boolean writable();
 
-    /** Comes before a page is read from storage. Null if others go first; the session then calls {@link Subscription#drained} later. */
+    /**
+     * Asks for permission to read a page from storage. Returns null if other subscriptions of the connection go first;
+     * the session then calls {@link Subscription#drained} later.
+     */
     default @Nullable Turn turn() {
         return Turn.FREE;
     }
 
-    /** The leave to read one page. */
+    /** A permit to read one page. */
     interface Turn {
         Turn FREE = () -> true;
 
-        /** False if the page comes too late, and must be read again when the subscriber is writable. */
+        /**
+         * Gives the permit back. Returns false if the page came too late, and must be read again when the subscriber is
+         * writable.
+         */
         boolean end();
     }
 }

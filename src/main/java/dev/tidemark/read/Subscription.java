@@ -5,20 +5,20 @@ import dev.tidemark.event.id.Position;
 
 /** A running subscription, held by its session. Used on the context that subscribed. */
 public interface Subscription {
-    /** The cursor of a subscription that hasn't found its stream. Nobody resumes with this one. */
+    /** A placeholder for the cursor of a subscription that hasn't found its stream. No client resumes from it. */
     Cursor NOWHERE = new Cursor(Seam.UNKNOWN.generation(), Position.ZERO);
 
-    /** Tells that the session can take more. */
+    /** Reports that the session has room for more events. */
     void drained();
 
     void pause();
 
     void resume();
 
-    /** The place of the subscriber: everything up to there has been given. */
+    /** The subscriber's position: everything up to there has been delivered. */
     Cursor cursor();
 
-    /** The present seam, for heartbeats. */
+    /** The current seam, for heartbeats. */
     Seam seam();
 
     /** True if the live log can be reached; heartbeats say {@code ok} or {@code away}. */

@@ -11,7 +11,7 @@ import io.vertx.core.Future;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One stream in a page of {@link ManyTails}: its tail, or else the failure of that.
+ * One stream in a page of {@link ManyTails}: its tail, or the reason why the tail can't be read.
  *
  * @param unread null unless the reader has named a cursor
  */
@@ -28,7 +28,7 @@ public record TailEntry(
         return new TailEntry(name, null, null, false, failure);
     }
 
-    /** @param cursor the reader's cursor, an event id, or {@code earliest}; null for no count */
+    /** Builds the entry for a tail, and counts the unread events. */
     static Future<TailEntry> of(Reads reads, TailAnswer found, ManyTails.Query query, @Nullable String cursor) {
         StreamName name = found.stream().name();
         TailAnswer tail = new TailAnswer(
@@ -56,7 +56,8 @@ public record TailEntry(
         Position through = tail.cursor().floors().stream().reduce(tail.cursor().position(), Position::max);
         Cursor parsed = Cursor.parseOrNull(cursor);
         if (parsed != null && !parsed.generation().equals(tail.stream().generation())) {
-            // The rest of the deleted stream is missing.
+            // The cursor belongs to a deleted stream of this name. Its last events are gone, so the count is
+            // incomplete.
             return reads.unread(name, null, through, view).map(all -> new Unread(all.count(), false));
         }
         return reads.unread(name, cursor.equals(SubscriptionStart.EARLIEST) ? null : cursor, through, view);

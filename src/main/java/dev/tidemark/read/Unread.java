@@ -20,14 +20,18 @@ public record Unread(int count, boolean complete) {
 
     private static final int PAGE_BYTES = 256 << 10;
 
-    /** See {@link Reads#unread}. Opens the stream. */
+    /** Counts as {@link Reads#unread} does, but always opens the stream. */
     public static Future<Unread> read(
             Reads reads, StreamName name, @Nullable String after, Position through, View view) {
         return reads.scan(name, new ReadRequest(after, null, null, null, MAX, false, view, true))
                 .compose(scan -> NONE.and(scan, through, after == null));
     }
 
-    /** @param fromEarliest true if events that retention has removed aren't missed */
+    /**
+     * Adds the events of a scan, up to {@code through}, to this count.
+     *
+     * @param fromEarliest true if events that retention has removed don't make the count incomplete
+     */
     Future<Unread> and(Reads.Scan scan, Position through, boolean fromEarliest) {
         return scan.next(MAX - count, PAGE_BYTES).compose(page -> {
             int sum = count;

@@ -6,17 +6,19 @@ import dev.tidemark.event.id.Generation;
 import io.vertx.core.Future;
 import java.util.List;
 
-/** A check of a stream, pulled step by step. Nothing runs before the next step is asked for. */
+/**
+ * A running check of a stream's stored data. The caller pulls it step by step, and no work is done between the steps.
+ */
 public interface Verification {
-    /** The incarnation of the stream that is checked. */
+    /** The generation of the stream that is checked. */
     Generation generation();
 
     /**
-     * A step of the check.
+     * The result of one step.
      *
      * @param findings the findings since the last step
      * @param end true if this is the last step
-     * @param archive figures of the archive's check so far; use {@code findings} instead of the findings in there
+     * @param archive the counts of the archive's check so far; use {@code findings} instead of its own findings
      * @param compared number of events so far that are in both live log and archive, and were compared
      * @param member the member of a spread stream that the findings are about; -1 in the check of one archive
      */
@@ -30,7 +32,10 @@ public interface Verification {
         }
     }
 
-    /** The next step, which takes some tenths of a second. Don't call this before the last call has completed, nor after the last step. */
+    /**
+     * Runs the next step, which takes some tenths of a second. Don't call this before the last call has completed, nor
+     * after the last step.
+     */
     Future<Step> next();
 
     /** Ends the check early. */

@@ -9,13 +9,14 @@ import dev.tidemark.event.id.StreamId;
 import java.util.List;
 
 /**
- * A subscriber that drops the events, and only tells that there are some. Each reader that is woken reads from its own place.
+ * A subscriber that discards the events, and only reports that new ones exist. Each woken reader then reads from its
+ * own position.
  *
  * @param ended called when the subscription is over
  */
 public record Waker(Runnable advanced, Runnable ended) implements Subscriber {
 
-    /** Events may have come between a reader's last look and the start of the subscription. */
+    /** Wakes the readers, because events may have come between their last read and the start of the subscription. */
     @Override
     public void hello(StreamId stream, Cursor cursor, Seam seam) {
         advanced.run();

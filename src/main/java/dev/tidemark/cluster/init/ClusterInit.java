@@ -25,15 +25,17 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One run that makes a cluster's tier equal to that of a single server. The source is only read.
+ * One run of {@code tidemark cluster init}, which copies a single server's tier into a new cluster's tier. The source
+ * is only read. Blocks.
  *
- * <p>Objects keep their names below the folder of their shard, so the two listings tell what is left to do, wherever an earlier run ended.
- * Each shard also gets the source's last claim, so the epochs of its owners lie above those in the names. After a clean stop that claim is a
- * {@link StopMark} of the shard's streams, with the server's reservation of ids. The {@link InitNote} is written first and last, and keeps
- * nodes away in between. Blocks.
+ * <p>Objects keep their names below the folder of their shard. So comparing the two listings shows what is left to
+ * copy, wherever an earlier run ended. Each shard also gets the source's last claim, so that the epochs of its owners
+ * are higher than those in the objects' names. After a clean stop, that claim is a {@link StopMark} of the shard's
+ * streams, with the server's id reservation. The {@link InitNote} is written first and last, and keeps nodes from
+ * starting in between.
  */
 public final class ClusterInit {
-    /** Number of looks at a source whose server removes objects meanwhile. */
+    /** Most attempts to list a source, whose server may remove objects meanwhile. */
     private static final int LOOKS_MAX = 5;
 
     private final ObjectStore source;
@@ -44,11 +46,12 @@ public final class ClusterInit {
     private CopiedQueue young = CopiedQueue.NONE;
 
     /**
-     * The wishes of the operator.
+     * The options of the command.
      *
-     * @param source URL of the source, by which nodes and later runs know it
-     * @param acceptsLoss true to finish without a clean stop
-     * @param trustsStop true if nodes needn't reach the source
+     * @param source URL of the source, by which nodes and later runs recognize it
+     * @param acceptsLoss true to finish even if the server didn't stop cleanly
+     * @param trustsStop true if the first node may start without checking at the source that the server has stayed
+     *     stopped
      */
     public record Options(String source, String cluster, int shards, boolean acceptsLoss, boolean trustsStop) {}
 
@@ -65,8 +68,10 @@ public final class ClusterInit {
     }
 
     /**
-     * @param scratch a directory for files on their way
-     * @param progress is told now and then how far a long copy is, in words
+     * Prepares a run.
+     *
+     * @param scratch a directory for temporary files
+     * @param progress receives messages about the progress of a long copy
      */
     public ClusterInit(
             ObjectStore source, ObjectStore target, Options options, Path scratch, Consumer<String> progress) {
@@ -76,7 +81,7 @@ public final class ClusterInit {
         mirror = new TierMirror(source, target, options, scratch, progress);
     }
 
-    /** @throws IOException if a store fails, or as {@link Refused}; another run goes on from there */
+    /** @throws IOException if a store fails, or as {@link Refused}; another run continues from there */
     public Outcome run() throws IOException {
         InitNote before = mirror.note();
         TierContents contents = look();
@@ -175,7 +180,9 @@ public final class ClusterInit {
         }
     }
 
-    /** True if a tier still has a claim, or has removed it as one of its oldest. */
+    /**
+     * True if a tier continues the history of a claim: it still has the claim, or has removed it as one of its oldest.
+     */
     private static boolean goesOnFrom(String claim, List<Stored> claims) {
         String epoch = claim.substring(0, claim.indexOf('_') + 1);
         String oldest = claims.get(0).name();
@@ -183,7 +190,10 @@ public final class ClusterInit {
                 || (oldest.compareTo(claim) > 0 && !oldest.startsWith(epoch));
     }
 
-    /** The mark of a clean stop, if the source has all that it promises; otherwise null. Adds the ends of the streams. */
+    /**
+     * Returns the marker of a clean stop, if the source has all events that the marker lists; otherwise null. Adds the
+     * streams' ends to {@code ends}.
+     */
     private @Nullable StopMark trueMark(TierContents contents, Map<StreamId, ArchiveCount> ends) throws IOException {
         StopMark mark = contents.mark(source);
         if (mark == null) {
@@ -202,7 +212,7 @@ public final class ClusterInit {
 
     // ---- the copy
 
-    /** The source's objects that count, by their names in the target. */
+    /** Lists the source's objects that the target needs, by their names in the target. */
     private Map<String, Stored> wanted(TierContents contents) {
         Map<String, Stored> wanted = new TreeMap<>();
         for (TierContents.Held stream : contents.streams()) {
@@ -213,7 +223,10 @@ public final class ClusterInit {
         return wanted;
     }
 
-    /** Each shard gets the whole shared queue. Its first owner drops the streams of the others. */
+    /**
+     * Returns the shards that get a stream. Each shard gets the whole shared queue, and its first owner drops the
+     * streams of the others.
+     */
     private IntStream shardsOf(StreamId stream) {
         return stream.name().isShared()
                 ? IntStream.range(0, options.shards())
@@ -222,7 +235,10 @@ public final class ClusterInit {
 
     // ---- the end
 
-    /** A claim without a mark makes the shard's first owner announce a possible loss. */
+    /**
+     * Writes each shard's first claim. Without the marker of a clean stop, the shard's first owner reports a possible
+     * loss.
+     */
     private void claimShards(String claim, @Nullable StopMark mark, Map<StreamId, ArchiveCount> ends)
             throws IOException {
         SideBySide.run(

@@ -27,11 +27,15 @@ import java.util.UUID;
 import java.util.function.Consumer;
 
 /**
- * One run that makes a new cluster's tier from a backup, with any number of shards. The backup is only read. As in {@link ClusterInit},
- * objects keep their names below the folder of their shard, and another run goes on where one has ended. Blocks.
+ * One run of {@code tidemark cluster restore}, which fills a new cluster's tier from a backup, for any number of
+ * shards. The backup is only read. As in {@link ClusterInit}, objects keep their names below the folder of their shard,
+ * and a new run continues where the last one ended. Blocks.
  */
 public final class ClusterRestore {
-    /** A claim without a mark makes the shard's first owner announce a possible loss: that of the events since the backup. */
+    /**
+     * Name of each shard's first claim. It has no marker of a clean stop, so the first owner reports the possible loss
+     * of the events since the backup.
+     */
     private static final String CLAIM = "owner/0000000001_restore";
 
     private final ObjectStore backup;
@@ -41,8 +45,10 @@ public final class ClusterRestore {
     private final TierMirror mirror;
 
     /**
-     * @param scratch a directory for files on their way
-     * @param progress is told of damage, and now and then how far a long copy is, in words
+     * Prepares a run.
+     *
+     * @param scratch a directory for temporary files
+     * @param progress receives messages about damage, and about the progress of a long copy
      */
     public ClusterRestore(
             ObjectStore backup, ObjectStore target, Options options, Path scratch, Consumer<String> progress) {
@@ -121,7 +127,7 @@ public final class ClusterRestore {
         }
     }
 
-    /** The backup's objects that count, by their names in the target. */
+    /** Lists the backup's objects that the target needs, by their names in the target. */
     private Map<String, Stored> wanted(TierContents contents) throws IOException {
         Map<String, Stored> wanted = new TreeMap<>();
         Set<StreamId> spread = new HashSet<>();

@@ -10,8 +10,9 @@ import java.nio.charset.StandardCharsets;
 import java.util.List;
 
 /**
- * Tells that a cluster's tier is a copy of a single server's or of a backup, and that no node has used it yet. The first node removes the note. It has the
- * place and the fields of another cluster's claim, so a release that knows no such notes stays away:
+ * A marker object that says that a cluster's tier was copied from a single server's tier or a backup, and that no node
+ * has used it yet. The first node removes the marker. It has the location and the fields of another cluster's claim, so
+ * a release that doesn't know such markers refuses to start:
  *
  * <pre>
  * cluster/init.json   {"id":"init","name":"(tidemark cluster init)","shards":0,"redis":"…","init":{"source":"s3://…","state":"COPYING",…}}
@@ -22,24 +23,24 @@ import java.util.List;
  * @param cluster {@code cluster.name}
  * @param shards {@code cluster.shards}
  * @param trustsStop true if nodes needn't reach the source
- * @param run random; tells two runs at the same time apart
+ * @param run a random id, which distinguishes simultaneous runs
  */
 public record InitNote(
         String source, String claim, String cluster, int shards, State state, boolean trustsStop, String run) {
     /** Name of the object. */
     public static final String NAME = "cluster/init.json";
 
-    /** How far the copy is. */
+    /** The progress of the copy. */
     public enum State {
-        /** No node may start. */
+        /** The copy is unfinished, and no node may start. */
         COPYING,
         /** The copy has everything up to the server's clean stop. */
         WHOLE,
-        /** The copy has all that the source has. Readers are told that later events may be lost. */
+        /** The copy has all that the source has. Readers get a gap, because later events may be lost. */
         WITH_GAP
     }
 
-    /** Reads the note of a listing. Blocks. */
+    /** Reads the marker that a listing has found. Blocks. */
     public static InitNote read(ObjectStore store, ObjectStore.Stored object) throws IOException {
         byte[] bytes = store.get(object.name(), 0, Math.toIntExact(object.bytes()));
         try {
@@ -85,7 +86,7 @@ public record InitNote(
     }
 
     /**
-     * Admits the first node. Blocks, for a look at the source.
+     * Checks that the first node may start on this copy. Blocks, because it reads the source.
      *
      * @throws IllegalStateException saying why the cluster must not begin, and what to do
      */

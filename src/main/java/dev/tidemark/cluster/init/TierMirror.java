@@ -21,7 +21,10 @@ import java.util.function.Predicate;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/** The tier of a cluster before its first start, while one run copies objects there. Blocks. */
+/**
+ * Copies objects into a cluster's tier before its first start, for one run of {@link ClusterInit} or {@link
+ * ClusterRestore}. Blocks.
+ */
 final class TierMirror {
     private static final long LARGE_BYTES = 1 << 20;
     private static final int NAMES_MAX = 100;
@@ -46,7 +49,7 @@ final class TierMirror {
         this.progress = progress;
     }
 
-    /** The note of earlier runs; null if there is none. */
+    /** Reads the marker that an earlier run has left; null if there is none. Refuses a tier that a cluster has used. */
     @Nullable
     InitNote note() throws IOException {
         List<Stored> claims = withoutMarks("cluster/");
@@ -95,7 +98,10 @@ final class TierMirror {
         return LocalShards.folder(shard) + "/";
     }
 
-    /** Removes what doesn't count any more, and copies what is missing. False if the server has removed some of that meanwhile. */
+    /**
+     * Deletes the objects that aren't wanted any more, and copies the missing ones. Returns false if some have vanished
+     * from the source meanwhile.
+     */
     boolean run(Map<String, Stored> wanted, InitNote note) throws IOException {
         List<Stored> there = withoutMarks("shard-");
         checkStill(note);
@@ -132,7 +138,7 @@ final class TierMirror {
                 .toList();
     }
 
-    /** Gives the number of bytes; -1 if the object has left the source. */
+    /** Copies one object, and returns its size; -1 if the object has vanished from the source. */
     private long copy(Map.Entry<String, Stored> one) throws IOException {
         Stored object = one.getValue();
         try {
@@ -153,7 +159,10 @@ final class TierMirror {
         }
     }
 
-    /** Keeps out the nodes that can't read what was copied. The mark of the whole tier proves those of the shards. */
+    /**
+     * Writes the format's markers, which keep out nodes that can't read the copy. The marker of the whole tier comes
+     * last, and so proves those of the shards.
+     */
     void markFormat() throws IOException {
         int format = FormatMark.of(source);
         if (format > FormatMark.of(target)) {
@@ -170,7 +179,7 @@ final class TierMirror {
                 .toList();
     }
 
-    /** Refuses to go on if a node or another run has begun. */
+    /** Refuses to continue if a node or another run has begun to use the tier. */
     void checkStill(InitNote note) throws IOException {
         if (!note.equals(note())) {
             throw new Refused("another `tidemark cluster init` works on tier.url; let it end, and run one more");
@@ -189,7 +198,7 @@ final class TierMirror {
         return new Outcome(state, streams, copied, copiedBytes, removed);
     }
 
-    /** Names the collections that the new cluster's shards will turn into ordinary streams. */
+    /** Warns of each collection that becomes an ordinary stream, because the number of shards changes. */
     void tellOfCollections(Stream<StreamRecord> records) {
         records.filter(record -> record.fixed().isCollection() && record.fixed().spread() != options.shards())
                 .forEach(

@@ -1,4 +1,7 @@
-/** Makes a cluster's tier from that of a single server, and keeps nodes away until the copy is whole. */
+/**
+ * Fills a new cluster's tier from a single server's tier or a backup, and keeps nodes from starting until the copy is
+ * complete.
+ */
 @NullMarked
 @CheckReturnValue
 package dev.tidemark.cluster.init;

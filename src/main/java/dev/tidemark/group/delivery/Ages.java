@@ -16,7 +16,10 @@ import java.util.Set;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/** Tells how long a group's events have been due. Time that an event waits on purpose doesn't count. One event loop. */
+/**
+ * Computes how long a group's events have been due, for its status and metrics. Time that an event waits on purpose
+ * doesn't count. One event loop.
+ */
 record Ages(Ledger ledger, Group group) {
     private static final int LOOK_EVENTS = 2_000;
 
@@ -24,7 +27,7 @@ record Ages(Ledger ledger, Group group) {
         return ledger.ports.clock().wallMs();
     }
 
-    /** Null if that isn't known. */
+    /** Returns how long the oldest pending event has been due; null if that isn't known. */
     @Nullable
     Long oldestPendingMs() {
         if (group.pending.isEmpty()) {
@@ -45,7 +48,9 @@ record Ages(Ledger ledger, Group group) {
                 .reduce(0, Math::max);
     }
 
-    /** If the id isn't a time, the last delivery stands in for it. */
+    /**
+     * Returns the time since which an event is due. If its id isn't a timestamp, the time of its last delivery is used.
+     */
     private long sinceMs(Kept kept) {
         if (kept.dueMs > 0) {
             return kept.dueMs;
@@ -55,14 +60,20 @@ record Ages(Ledger ledger, Group group) {
         return kept.id.hasTime() ? Math.min(latestMs, kept.id.ms() + group.settings.delayMs()) : kept.mark.givenMs();
     }
 
-    /** Clients take 0 for "nothing is left", so events that aren't due count as 1. */
+    /**
+     * Returns how long the next event has been due. An event that isn't due yet counts as 1 ms, because clients read 0
+     * as "nothing is left".
+     */
     long behindMs(Position next, long dueMs) {
         return group.awaited() != null
                 ? 1
                 : Math.max(dueMs > next.ms() || group.settings.delayMs() > 0 ? 1 : 0, wallMs() - dueMs);
     }
 
-    /** The earliest time at which an event from {@code next} on may be due. With {@code due_at}, that takes a read. Never fails. */
+    /**
+     * Finds the earliest time at which an event from {@code next} on may be due. With {@code due_at}, this reads
+     * events. Never fails.
+     */
     Future<Long> firstDueMs(Position next) {
         String path = group.settings.dueAt();
         if (group.settings.delayMs() > 0) {
@@ -80,7 +91,10 @@ record Ages(Ledger ledger, Group group) {
                 .otherwise(next.ms());
     }
 
-    /** Reads a page's worth of events. Later ones may be due since their own time. */
+    /**
+     * Searches about one page of events for the earliest due time. Events after that page are assumed to be due since
+     * their own time.
+     */
     private final class Look {
         private final Reads.Scan scan;
         private final KeyPath path;

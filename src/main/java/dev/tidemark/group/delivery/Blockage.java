@@ -12,9 +12,12 @@ import java.util.stream.LongStream;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/** Tells why waiting events hold up a group, and which setting helps. */
+/** Builds the warnings that explain why waiting events hold up a group, and which setting helps. */
 final class Blockage {
-    /** Fewer events without a key are no sign of a mistyped path, unless the group never had others. */
+    /**
+     * Number of events without a key that indicates a mistyped path. A group that has passed fewer events in all warns
+     * sooner.
+     */
     private static final int KEYLESS_MIN = 10;
 
     private Blockage() {}
@@ -32,10 +35,10 @@ final class Blockage {
     }
 
     /**
-     * The limit that keeps events behind, in words; empty if there is none.
+     * Describes the limit that holds events back; empty if there is none.
      *
      * @param hasMore true if the stream has events above the group's position
-     * @param keys may have the key of the {@link #blockingQueue}
+     * @param keys the texts of keys by event id, which may include the key of the {@link #blockingQueue}
      */
     static String of(Ledger ledger, Group group, boolean hasMore, Map<Position, String> keys) {
         KeyQueues.Backlog queue = blockingQueue(group);
@@ -52,7 +55,7 @@ final class Blockage {
         return full.isEmpty() ? longQueue(group, longest) : join(full, longest);
     }
 
-    /** The reason why the group can keep no more events; empty if it can. */
+    /** Describes why the group has no room for more pending or dead events; empty if it has room. */
     static String fullness(Ledger ledger, Group group) {
         if (group.roomToKeep() > 0) {
             return "";
@@ -67,7 +70,7 @@ final class Blockage {
                         : scheduled(ledger, group) + "; acknowledge some, or use delay or several streams");
     }
 
-    /** Empty unless all events lack the path of {@code order_key} or {@code due_at}. */
+    /** Warns that all events lack the path of {@code order_key} or {@code due_at}; empty if that isn't so. */
     static String wrongPath(Group group) {
         Tally tally = group.tally;
         long all = tally.passed() - tally.filtered() - tally.missed();
@@ -81,7 +84,7 @@ final class Blockage {
                 + Problem.visible(lack) + "; if the path is wrong, create another group";
     }
 
-    /** Empty unless a wrong due time has made a dead letter, which no handler has seen. */
+    /** Warns of a dead letter that no handler has seen, because its due time is invalid; empty if there is none. */
     static String wrongTime(Ledger ledger, Group group) {
         return group.settings.dueAt() == null
                 ? ""
@@ -93,7 +96,7 @@ final class Blockage {
                         .orElse("");
     }
 
-    /** Empty unless other events of an ordered group wait for a postponed one. */
+    /** Warns that events of an ordered group wait for a postponed one; empty if none do. */
     static String postponedTurn(Ledger ledger, Group group, boolean hasMore) {
         Kept awaited = group.awaited();
         return awaited == null || (!hasMore && group.pending.higherKey(awaited.id) == null)
@@ -103,7 +106,7 @@ final class Blockage {
                         + "; with order_key, only its key would wait";
     }
 
-    /** The longest queue, if waiting events fill a limit; else null. */
+    /** Returns the longest queue of a key, if waiting events fill a limit; otherwise null. */
     static KeyQueues.@Nullable Backlog blockingQueue(Group group) {
         KeyQueues.Backlog longest = group.keys != null && isFullOfWaiting(group) ? group.keys.longest() : null;
         return longest == null || longest.events() < 2 ? null : longest;
@@ -162,7 +165,7 @@ final class Blockage {
                 + dueIn(ledger, group, group.scheduled.first());
     }
 
-    /** Rounds up to a unit that is easy to read. */
+    /** Describes the time until an event is due, rounded up to a unit that is easy to read. */
     private static String dueIn(Ledger ledger, Group group, Kept kept) {
         long ms = Math.max(1, group.dueAtMs(kept) - ledger.ports.nowMs());
         long unitMs = LongStream.of(86_400_000, 3_600_000, 60_000)

@@ -14,13 +14,16 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Counts the pending events of groups that nobody has used since the start, so that the limit of the process holds across restarts. That loads
- * all journals of all shards, so it happens only once the known events are many. Any thread.
+ * Loads the groups that weren't used since the start, so that their pending events count for the limit of the process.
+ * The limit then holds across restarts. This loads all journals of all shards, so it happens only once many pending
+ * events are known. Each shard has one instance. Any thread.
  */
 final class Census {
-    /** Divisor of the limit: below one such part, nothing is counted. */
+    /** The census begins when the known events exceed the limit divided by this number. */
     private static final int SMALL_PART = 64;
-    /** Longest wait for a shard's count, which goes on afterwards. A journal may be out of reach. */
+    /**
+     * Longest wait for a shard's census, because a journal may be unreachable. The census itself continues afterwards.
+     */
     private static final long WAIT_MS = 5_000;
 
     private final Set<Supplier<Future<Void>>> ofAllShards;
@@ -31,7 +34,7 @@ final class Census {
     private final AtomicBoolean begun = new AtomicBoolean();
     private final Promise<Void> counted = Promise.promise();
 
-    /** @param ofAllShards the counts that haven't ended; this one joins them */
+    /** @param ofAllShards the unfinished censuses of all shards; this one adds itself */
     Census(
             Set<Supplier<Future<Void>>> ofAllShards,
             Supplier<List<StreamName>> streams,
@@ -44,7 +47,9 @@ final class Census {
         ofAllShards.add(own);
     }
 
-    /** The count for which a call must wait that adds so many pending events; null if it needn't. */
+    /**
+     * Returns the census that a call must wait for before it adds this many pending events; null if it needn't wait.
+     */
     @Nullable
     Future<?> before(int events) {
         if (ofAllShards.isEmpty() || ports.kept() + events <= GroupLimits.PROCESS_KEPT_MAX / SMALL_PART) {
@@ -72,7 +77,7 @@ final class Census {
         }
     }
 
-    /** Lets nobody wait for this shard any more. */
+    /** Ends all waits for this shard's census. */
     void end() {
         ofAllShards.remove(own);
         counted.tryComplete();

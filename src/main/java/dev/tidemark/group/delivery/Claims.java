@@ -27,7 +27,7 @@ final class Claims {
     private final Verbs verbs;
     private final Claim claim;
 
-    /** The first pending event that wasn't looked at. */
+    /** The first pending event that wasn't checked. */
     private Position next = Position.ZERO;
 
     /** The blanks that the claim drops although they aren't idle. */
@@ -40,7 +40,11 @@ final class Claims {
         this.claim = claim;
     }
 
-    /** @param handed counts the events until the caller has them */
+    /**
+     * Runs the claim.
+     *
+     * @param handed a lease that counts the events' memory until the caller has them
+     */
     Future<Claimed> run(Lease handed) {
         verbs.admit(claim.consumer());
         if (claim.kind() == Claim.Kind.OWN) {
@@ -67,7 +71,10 @@ final class Claims {
                 .compose(stored -> Future.failedFuture(ledger.id(group).absent()));
     }
 
-    /** The pending events that the claim may look at, and would pass unless they are blanks. */
+    /**
+     * Lists the pending events in the claim's range that it would skip, usually as not idle. Blanks among them are
+     * dropped anyway.
+     */
     private List<Position> freshOnTheWay() {
         if (!claim.dropsBlanks() || claim.kind() == Claim.Kind.OWN || ledger.source.erasures() == 0) {
             return List.of();
@@ -87,12 +94,15 @@ final class Claims {
         return claim.kind() == Claim.Kind.LISTED || claim.kind() == Claim.Kind.FORCED;
     }
 
-    /** True if the claim is a delivery of which the group allows only so many. It then follows the rules of a take. */
+    /** True if the claim counts against {@code max_deliveries}. It then follows the rules of a take. */
     private boolean isLimited() {
         return claim.counts() && claim.deliveries() == null && group.settings.deliveriesMax() != Units.NONE;
     }
 
-    /** The events to read. Those that have used up their deliveries die here, so that the claim goes on behind them. */
+    /**
+     * Selects the events to read. Those that have used up their deliveries become dead here, so that the claim
+     * continues after them.
+     */
     private List<Position> candidates() {
         List<Position> ids = new ArrayList<>();
         List<Kept> usedUp = new ArrayList<>();
@@ -136,7 +146,10 @@ final class Claims {
                 : qualifies(kept);
     }
 
-    /** In a paused group, a consumer can still read the events that it holds, and renew its hold on them. */
+    /**
+     * True if a pause forbids claiming the event. In a paused group, a consumer can only claim events that it already
+     * holds.
+     */
     private boolean isBarredByPause(Kept kept) {
         return group.settings.paused() && (claim.kind() == Claim.Kind.ANY || !kept.isHeldBy(claim.consumer()));
     }
@@ -182,7 +195,10 @@ final class Claims {
                 next);
     }
 
-    /** An erased event is no loss, so it counts as acknowledged, as in a take. Gives the ids that the claim reports. */
+    /**
+     * Acknowledges blanks, as a take does, because an erased event is no loss. Returns the ids that the claim reports
+     * as gone.
+     */
     private List<Position> drop(Set<Position> blanks) {
         List<Position> ids = blanks.stream().filter(this::mayDrop).toList();
         if (!ids.isEmpty() && claim.kind() != Claim.Kind.OWN) {

@@ -13,8 +13,9 @@ import java.util.List;
 import java.util.Objects;
 
 /**
- * The search of a group with {@code due_at}. Every event begins as scheduled, so a pass is one hold, which stays in the record of its position.
- * {@link Verbs#wake} then makes events due or dead. One event loop.
+ * The {@link Search} of a group with {@code due_at}. Every passed event begins as scheduled, so one {@code Change.Hold}
+ * covers them all, in the same journal record as the new position. {@link Verbs#wake} then makes events due or dead.
+ * One event loop.
  */
 final class DueSearch implements Search {
     private final Ledger ledger;
@@ -44,7 +45,7 @@ final class DueSearch implements Search {
         return step.wantsMore() && !feed.hasNews();
     }
 
-    /** The events that one call passes. */
+    /** Selects and collects the events that one call passes. */
     private final class Step implements Feed.Gate {
         final List<Position> ids = new ArrayList<>();
         final List<Long> times = new ArrayList<>();

@@ -9,9 +9,12 @@ import java.time.ZoneOffset;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
-/** Reads the value at {@code due_at} as Unix milliseconds. A negative result stands for a fault; journals store it too. */
+/**
+ * Parses an event's value at {@code due_at} as Unix milliseconds. A negative result is an error code, which journals
+ * store in the same field.
+ */
 final class DueTime {
-    /** A value of this size is no time. */
+    /** A value of this size or more isn't a time. */
     private static final int BYTES_MAX = 128;
 
     private static final long NO_TIME = -1;
@@ -23,7 +26,7 @@ final class DueTime {
 
     private DueTime() {}
 
-    /** The value in an event; null if it has none. */
+    /** Returns the text at the path in an event; null if there is none. */
     static @Nullable String written(KeyPath path, Chunk chunk, int index) {
         return path.value(
                 chunk.type(index), chunk.slab(), chunk.payloadStart(index), chunk.payloadLength(index), BYTES_MAX);
@@ -38,7 +41,7 @@ final class DueTime {
         }
         try {
             long ms = TimeText.parse(value);
-            // A bound is rounded up, so a fraction of a millisecond makes no job early.
+            // parseBound rounds up, so that a fraction of a millisecond makes no job early.
             return ms >= END_MS ? TOO_LATE : Math.max(0, TimeText.parseBound(value));
         } catch (Problem wrong) {
             return lacksOnlyAZone(value) ? NO_ZONE : NO_TIME;
@@ -53,7 +56,10 @@ final class DueTime {
         }
     }
 
-    /** The fault in words. They quote nothing, because a dead letter outlives an erased payload. */
+    /**
+     * Describes an error code. The text doesn't quote the value, because a dead letter may outlive the erasure of its
+     * payload.
+     */
     static String fault(long code) {
         if (code == NO_ZONE) {
             return "the due time has no zone; write it as 2030-01-31T12:00:00Z, or with an offset such as +01:00";

@@ -12,7 +12,7 @@ final class EarlyRemoval {
     private EarlyRemoval() {}
 
     /**
-     * The warning; empty if there is none.
+     * Returns the warning; empty if there is none.
      *
      * @param next the first event above the group's position; null if there is none
      */
@@ -40,7 +40,7 @@ final class EarlyRemoval {
                 : "";
     }
 
-    /** True if a scheduled event is that old when it is due. */
+    /** True if a scheduled event will be at least {@code ageMs} old when it is due. */
     private static boolean outlasts(Group group, long ageMs) {
         if (group.scheduled.isEmpty()) {
             return false;

@@ -6,7 +6,11 @@ import io.vertx.core.Future;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** After an erasure, looks through the postponed events that others wait for: for their turn, or for a place in a full group. Erased ones are due at once, so that a take drops them. One event loop. */
+/**
+ * Finds erased events among the scheduled ones, after an erasure. This matters if other events wait for them: in the
+ * order of a key or group, or for room in a full group. Erased events become due at once, so that a take drops them.
+ * One event loop.
+ */
 final class ErasedJobs {
     private static final int IDS_AT_ONCE = 100;
 
@@ -15,7 +19,7 @@ final class ErasedJobs {
     private final Verbs verbs;
     private long erasures;
 
-    /** The last id that the present round has read; null between rounds. */
+    /** The last id that the current round has read; null between rounds. */
     private @Nullable Position reached;
 
     ErasedJobs(Ledger ledger, Group group, Verbs verbs) {
@@ -35,7 +39,7 @@ final class ErasedJobs {
         return group.roomToSchedule() == 0;
     }
 
-    /** Reads some events. Never fails: those that can't be read keep their time. */
+    /** Checks the next batch of events. Never fails: events that can't be read keep their due time. */
     Future<Void> step(Lease room) {
         if (reached == null && erasures == ledger.source.erasures()) {
             List<Position> late = group.mayBeErased.stream().limit(IDS_AT_ONCE).toList();
@@ -59,7 +63,9 @@ final class ErasedJobs {
                 .mapEmpty();
     }
 
-    /** Gives the number of the first ids that are done. */
+    /**
+     * Reads these events, and ends the wait of erased and missing ones. Returns how many of the first ids were checked.
+     */
     private Future<Integer> check(List<Position> ids, Lease room) {
         return Fetch.of(ledger, ids, Feed.PAGE_BYTES, room)
                 .map(found -> {

@@ -23,19 +23,23 @@ import java.util.Set;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/** The part of a stream above a group's position that has been read ahead. One event loop, and one read at a time. */
+/**
+ * A group's read-ahead buffer: the events and gaps after the group's position, from which takes get new events. One
+ * event loop, and one read at a time.
+ */
 final class Feed {
 
     private static final int PAGE_EVENTS = 1_024;
 
-    /** Small enough to be filtered in one turn of the event loop. */
+    /** Size of a page, small enough to be filtered in one task of the event loop. */
     static final long PAGE_BYTES = 256 << 10;
 
     /**
-     * A stretch of the stream: events to give, a gap, or else events that don't match.
+     * A section of the stream: events to deliver, a gap, or events that don't match the filter.
      *
-     * @param count number of events in the gap, or of those that don't match
-     * @param through the group's position behind it, with the ordinal of {@code Change.Place}
+     * @param count number of events in the gap, or of events that don't match
+     * @param through the group's position after this section
+     * @param ordinal the ordinal at that position, as in {@code Change.Place}
      */
     private record Item(@Nullable Slice events, @Nullable Gap gap, long count, Position through, long ordinal) {
 
@@ -44,14 +48,14 @@ final class Feed {
         }
     }
 
-    /** The things that a take has passed. */
+    /** The events, gaps and counts that one take has removed from the feed. */
     static final class Passed {
         final List<Slice> events = new ArrayList<>();
         final List<Gap> gaps = new ArrayList<>();
         long filtered;
         long missed;
 
-        /** Null if nothing was passed. */
+        /** The group's new position; null if nothing was passed. */
         @Nullable
         Position position;
 
@@ -63,7 +67,7 @@ final class Feed {
     private final @Nullable Sieve sieve;
     private final Deque<Item> items = new ArrayDeque<>();
 
-    /** The stretches behind {@link #items} that {@link #admitDue} hasn't let through yet. */
+    /** The sections after {@link #items} that still wait for the group's delay. {@link #admitDue} moves them over. */
     private final Deque<Item> early = new ArrayDeque<>(1);
 
     private final long delayMs;
@@ -75,16 +79,16 @@ final class Feed {
 
     private long ordinal;
 
-    /** Gaps that no event has followed yet. */
+    /** Gaps that were read, but aren't among the items yet because no event has followed them. */
     private final Deque<Gap> open = new ArrayDeque<>();
 
-    /** The gaps that reach above {@link #through}, and that are told already or among the items. */
+    /** The gaps that reach above {@link #through}, and that are already reported or among the items. */
     private final Set<KnownGap> known;
 
     private Reads.@Nullable Scan scan;
     private long scanAsk;
 
-    /** The greatest {@code ask} with which a scan began that has reached the stream's end. */
+    /** The highest {@code ask} for which a scan has reached the stream's end; see {@link #read}. */
     long endAsk = -1;
 
     Feed(Source source, Group group) {
@@ -126,12 +130,15 @@ final class Feed {
                 || (stopsAtGap && items.stream().anyMatch(item -> item.gap != null));
     }
 
-    /** True if there are events or gaps. Neighbouring stretches without a match are one item. */
+    /**
+     * True if the feed has events or gaps to deliver. Adjacent sections without a match are joined, so one of any two
+     * items has some.
+     */
     boolean hasNews() {
         return items.size() > 1 || (!items.isEmpty() && !items.element().isSkipped());
     }
 
-    /** The gap that comes before all events; null if there is none. */
+    /** Returns the gap that comes before all deliverable events; null if there is none. */
     @Nullable
     Gap gapAhead() {
         return items.stream()
@@ -141,7 +148,10 @@ final class Feed {
                 .orElse(null);
     }
 
-    /** The payload of the notice that {@link #gapAhead} stands for; null if that is a gap of the stream itself. */
+    /**
+     * Returns the payload of the collection's notice that {@link #gapAhead} stands for; null if that is a gap of the
+     * stream itself.
+     */
     @Nullable
     String noticeAhead() {
         return items.stream()
@@ -152,13 +162,13 @@ final class Feed {
                 .orElse(null);
     }
 
-    /** True if the stream has events within {@link #gapAhead}. */
+    /** True if the feed has surviving events inside the gap from {@link #gapAhead}. */
     boolean hasEventsWithin(Gap gap) {
         return Stream.concat(items.stream(), early.stream())
                 .anyMatch(item -> item.events != null && !item.events.first().isAfter(gap.to()));
     }
 
-    /** The position up to which nothing matches; null if that is the group's. */
+    /** Returns the position up to which no event matches the filter; null if there is nothing to skip. */
     @Nullable
     Position skippable() {
         return !items.isEmpty() && items.element().isSkipped() ? items.element().through : null;
@@ -167,9 +177,10 @@ final class Feed {
     // ---- reading
 
     /**
-     * Reads one more page. Fails if a part of the stream is away; nothing of that page counts then.
+     * Reads one more page. Fails if a part of the stream is unreachable.
      *
-     * @param ask rises whenever the stream's end has to be looked at again
+     * @param ask a counter that the caller raises whenever the stream may have grown, so that its end must be checked
+     *     again
      */
     Future<Void> read(long ask) {
         Reads.Scan begun = scan;
@@ -208,7 +219,7 @@ final class Feed {
                 rest = new Slice(rest.chunk(), run.to(), rest.to());
             }
         }
-        // Another scan tells a gap again unless the cursor has passed it.
+        // Add only gaps that the cursor has passed. The next scan reports the others again.
         while (page.end()
                 && page.complete()
                 && !open.isEmpty()
@@ -219,7 +230,10 @@ final class Feed {
         }
     }
 
-    /** In a spread stream, other members have events within a gap. So a gap takes the position no further than to the next event. */
+    /**
+     * Adds the open gaps that begin before an event. A gap moves the position at most to just before that event,
+     * because in a spread stream other members have events inside the gap.
+     */
     private void addGapsBelow(Slice next) {
         Position below = source.id().generation().lastBelow(next.first());
         while (!open.isEmpty() && open.element().from().isBefore(next.first())) {
@@ -233,7 +247,10 @@ final class Feed {
         }
     }
 
-    /** The position stays below the gaps that are still open, because a later read wouldn't tell their passed parts. */
+    /**
+     * Adds a gap as an item. The position stays below the gaps that are still open, because a later read wouldn't
+     * report their passed parts.
+     */
     private void addGap(Gap gap, long count, Position end) {
         Position behind = Position.max(through, open.stream().map(Gap::from).reduce(end, Position::min));
         through = behind;
@@ -243,7 +260,7 @@ final class Feed {
         enqueue(new Item(null, gap, Math.max(1, count), through, ordinal));
     }
 
-    /** A group passes the finish of its stream without giving it. */
+    /** Adds consecutive events. The stream's finish is passed without being delivered. */
     private void addEvents(Slice run) {
         boolean finishes = Finish.is(run.chunk().type(run.to() - 1));
         addData(new Slice(run.chunk(), run.from(), run.to() - (finishes ? 1 : 0)));
@@ -263,7 +280,7 @@ final class Feed {
         skip(new Slice(all.chunk(), from, all.to()), all.to() - from);
     }
 
-    /** After a move back, the position passes scheduled events, and they keep their time. */
+    /** Adds events, but skips those that are already scheduled. After a move back, these keep their due time. */
     private void addUnscheduled(Slice all) {
         Chunk chunk = all.chunk();
         int from = all.from();
@@ -280,7 +297,10 @@ final class Feed {
         addKept(new Slice(chunk, from, all.to()));
     }
 
-    /** The id after which no event may be taken. An ordered group stops at a postponed one. */
+    /**
+     * Returns the id after which no event may be taken: the first postponed event of an ordered group, or else no
+     * limit.
+     */
     private Position endOfTurn() {
         return group.settings.ordered()
                 ? group.scheduled.stream().map(kept -> kept.id).reduce(Position.MAX, Position::min)
@@ -305,7 +325,10 @@ final class Feed {
         return runs;
     }
 
-    /** The notice of a collection is both an event and a gap: a group delivers it, or stops before it. */
+    /**
+     * Adds events for delivery. A collection's notice becomes an item that is both event and gap, so a group either
+     * delivers it or stops before it.
+     */
     private void addKept(Slice kept) {
         Chunk chunk = kept.chunk();
         for (int from = kept.from(), to; from < kept.to(); from = to) {
@@ -353,7 +376,7 @@ final class Feed {
 
     // ---- the group's delay
 
-    /** Lets takes see all that comes before the first event that is too young. */
+    /** Releases to takes all items before the first event whose delay isn't over. */
     void admitDue(long wallMs) {
         if (delayMs > 0) {
             group.sightings.note(group, Position.max(through, source.newest()), wallMs);
@@ -379,7 +402,7 @@ final class Feed {
         return !early.isEmpty();
     }
 
-    /** The wall time at which {@link #admitDue} has more; {@link Long#MAX_VALUE} for never. */
+    /** The wall time at which {@link #admitDue} can release more; {@link Long#MAX_VALUE} for never. */
     long dueMs() {
         if (early.isEmpty()) {
             return Long.MAX_VALUE;
@@ -394,7 +417,7 @@ final class Feed {
 
     // ---- taking
 
-    /** Decides about one event after the other. */
+    /** Decides for one event after the other if the group passes it. */
     interface Gate {
         boolean admits(Chunk chunk, int index);
     }

@@ -33,10 +33,10 @@ final class Fetch {
     /** The events that were found, each in a slice of its own. */
     final Map<Position, Slice> events = new HashMap<>();
 
-    /** The ids that the stream doesn't have, with the reason. */
+    /** The ids that the stream doesn't have, each with the reason. */
     final NavigableMap<Position, Gap.Reason> gone = new TreeMap<>();
 
-    /** The ids of the blanks that were found, also if no events are kept. */
+    /** The ids of the blanks that were found. They are collected even if no events are kept. */
     private final Set<Position> blanks = new TreeSet<>();
 
     private final Source source;
@@ -44,7 +44,7 @@ final class Fetch {
     private final NavigableSet<Position> wanted;
     private final Promise<Fetch> done = Promise.promise();
     private final ClientMemory memory;
-    /** Covers the next page, and the events so far. Null if no events are kept. */
+    /** The memory lease for the next page and the events so far. Null if no events are kept. */
     private final @Nullable Lease room;
 
     private long bytesLeft;
@@ -60,28 +60,28 @@ final class Fetch {
     }
 
     /**
-     * Stops after the event that reaches {@code bytesMax}, or sooner if memory is short. So the highest ids may be neither found nor gone. Fails if a
-     * part is away.
+     * Reads the events with these ids. Stops after the event that reaches {@code bytesMax}, or sooner if memory is
+     * short, so the highest ids may be neither found nor gone. Fails if a part of the stream is unreachable.
      *
-     * @param room has the size of a page, and grows with the events
+     * @param room a lease that has the size of a page, and grows with the events
      */
     static Future<Fetch> of(Ledger ledger, Collection<Position> ids, long bytesMax, Lease room) {
         return new Fetch(ledger, ids, bytesMax, room).run();
     }
 
-    /** The same for a page of events. An idle stream stays idle. */
+    /** Like {@link #of}, but reads at most a page's worth of bytes, and leaves an idle stream idle. */
     static Future<Fetch> quietly(Ledger ledger, Collection<Position> ids, Lease room) {
         Fetch fetch = new Fetch(ledger, ids, Feed.PAGE_BYTES, room);
         fetch.quiet = true;
         return fetch.run();
     }
 
-    /** Those of the ids that the stream doesn't have. */
+    /** Finds the ids that the stream doesn't have. */
     static Future<Set<Position>> goneAmong(Ledger ledger, Collection<Position> ids) {
         return new Fetch(ledger, ids, Long.MAX_VALUE, null).run().map(found -> found.gone.keySet());
     }
 
-    /** Those of the ids whose events are erased. */
+    /** Finds the ids whose events are erased. */
     static Future<Set<Position>> blanksAmong(Ledger ledger, Collection<Position> ids) {
         return new Fetch(ledger, ids, Long.MAX_VALUE, null).run().map(found -> found.blanks);
     }
@@ -91,7 +91,7 @@ final class Fetch {
         return done.future();
     }
 
-    /** Keeps events, but not the rest of their page. */
+    /** Keeps the found events, compacted so that they don't hold the rest of their page in memory. */
     private void keep(List<Slice> found) {
         found.stream().filter(event -> Feed.isBlank(event, 0)).forEach(blank -> blanks.add(blank.first()));
         if (room != null) {
@@ -127,7 +127,7 @@ final class Fetch {
                 if (page.complete()) {
                     pass(id.previous(), page);
                 }
-                // An incomplete page doesn't tell whether earlier ones are gone. The lowest id is always decided first.
+                // Accept only the lowest undecided id. An incomplete page doesn't show if earlier ones are gone.
                 if (!wanted.isEmpty() && wanted.first().equals(id) && wanted.remove(id)) {
                     found.add(new Slice(slice.chunk(), i, i + 1));
                     bytesLeft -= slice.chunk().jsonLength(i);
@@ -139,7 +139,7 @@ final class Fetch {
             pass(page.bounded() ? Position.MAX : page.cursor().position(), page);
         }
         if (wanted.size() < before) {
-            // The next wanted event may be far away.
+            // Start a new scan, because the next wanted event may be far ahead.
             if (wanted.isEmpty()) {
                 seek();
             } else {
@@ -152,7 +152,7 @@ final class Fetch {
         }
     }
 
-    /** Notes that the read has come to a position without the wanted events up to there. */
+    /** Records the wanted ids up to a position as gone, because the read has come that far without finding them. */
     private void pass(Position through, ReadPage page) {
         while (!wanted.isEmpty() && !wanted.first().isAfter(through)) {
             Position id = Objects.requireNonNull(wanted.pollFirst());

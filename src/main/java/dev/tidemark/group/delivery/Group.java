@@ -28,7 +28,10 @@ import java.util.TreeSet;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/** The state of one group. All that is stored changes through {@link #apply}, in a replay and afterwards alike. One event loop. */
+/**
+ * The state of one group. The stored part changes only through {@link #apply}, both in a replay of the journal and
+ * afterwards. One event loop.
+ */
 final class Group {
 
     private static final int ALONE_FROM = 3;
@@ -50,16 +53,16 @@ final class Group {
     final NavigableMap<Position, Kept> dead = new TreeMap<>();
     final Map<String, Holder> consumers = new LinkedHashMap<>();
 
-    // Each pending event is in one of these four, unless its key holds it back.
+    // Each pending event is in one of these four sets, unless it waits for its key.
 
-    /** In the order in which {@code ack_wait} ends. */
+    /** Sorted by the end of {@code ack_wait}. */
     final Set<Kept> held = new LinkedHashSet<>();
 
     final NavigableSet<Kept> delayed =
             new TreeSet<>(Comparator.<Kept>comparingLong(kept -> kept.atMs).thenComparing(kept -> kept.id));
     final NavigableSet<Kept> due = new TreeSet<>(Comparator.comparing(kept -> kept.id));
 
-    /** By due time. */
+    /** Sorted by due time. */
     final NavigableSet<Kept> scheduled =
             new TreeSet<>(Comparator.<Kept>comparingLong(kept -> kept.dueMs).thenComparing(kept -> kept.id));
 
@@ -70,7 +73,7 @@ final class Group {
     /** Number of pending events above the position; counted only with {@link #keys}. */
     private int above;
 
-    /** Number of scheduled events among those. */
+    /** Number of scheduled events above the position; counted only with {@link #keys}. */
     private int scheduledAbove;
 
     /** The lowest scheduled id; null if it has to be looked up. */
@@ -79,32 +82,42 @@ final class Group {
     /** Number of events without a key or due time that were passed since the load. */
     long keyless;
 
-    /** True if an event with one was passed since the load. */
+    /** True if an event with a key or due time was seen since the load. */
     boolean hasSeenKey;
 
     final OddTimes oddTimes = new OddTimes();
     final Sightings sightings = new Sightings();
 
-    /** True if an event above the position was postponed or woken since the {@link Feed} was made. */
+    /** True if the {@link Feed} must be read again, because an event above the position was postponed or became due. */
     boolean outdatesFeed;
 
-    /** The highest pending id when {@link ErasedJobs} began its last round, which passes over events that aren't postponed yet. */
+    /**
+     * The highest pending id when {@link ErasedJobs} began its last round. That round skips events that aren't
+     * postponed yet.
+     */
     Position soughtThrough = Position.ZERO;
 
-    /** Events up to there that were postponed since. */
+    /**
+     * Events up to {@link #soughtThrough} that were postponed after that round began, and so still need their check.
+     */
     final NavigableSet<Position> mayBeErased = new TreeSet<>();
 
-    /** Heap of the failures of pending and dead events. */
+    /** Heap of the failure texts of pending and dead events. */
     private long failureBytes;
 
-    /** The position behind which lost records may have given events out; null if the replay has missed none. */
+    /**
+     * The position after which lost journal records may have delivered events; null if the replay found no such loss.
+     */
     @Nullable
     Position doubted;
 
     /** Heap of the {@link #consumers}. */
     long consumerBytes;
 
-    /** A pending event that was found gone, and that stays pending because of {@code on_gap: stop}. Not stored: the next read finds it again. */
+    /**
+     * A pending event that the stream has lost, and that stays pending because of {@code on_gap: stop}. Not stored: the
+     * next read finds it again.
+     */
     @Nullable
     Gap gone;
 
@@ -124,7 +137,7 @@ final class Group {
                 + (keys == null ? 0 : (long) KeyQueues.EVENT_BYTES * pending.size());
     }
 
-    /** The change that gives an event another mark. */
+    /** Builds the change that sets an event's mark, and keeps its key and due time. */
     Change.Hold hold(Kept kept, Mark mark) {
         return hold(kept, mark, kept.dueMs);
     }
@@ -166,7 +179,9 @@ final class Group {
         return awaited != null && kept.id.isAfter(awaited.id);
     }
 
-    /** False if its time or its turn forbids that a pending event goes to a consumer now. */
+    /**
+     * False if a pending event can't go to a consumer now, because it is scheduled or must wait for an earlier event.
+     */
     boolean mayHand(Kept kept) {
         if (kept.isScheduled() || followsPostponed(kept)) {
             return false;
@@ -176,20 +191,29 @@ final class Group {
                 || (!kept.id.isAfter(position) && keys.allows(kept.key, kept.id));
     }
 
-    /** Number of events that {@code max_pending} lets a group with keys add. Those above the position don't count. */
+    /**
+     * Number of events that a group with keys may still pass under {@code max_pending}. Pending events above the
+     * position don't count.
+     */
     int roomToPass() {
         int extra = isServerCrowded() ? 0 : settings.waitingMax() + scheduled.size() - scheduledAbove;
         return roomForKeys() <= 0 ? 0 : Math.max(0, settings.pendingMax() + extra - pending.size() + above);
     }
 
-    /** Number of keys that may be added. With {@code max_waiting}, the first event of each key takes a place in {@code max_pending}, unless it is scheduled. */
+    /**
+     * Number of keys that may be added. With {@code max_waiting}, the first event of each key counts for {@code
+     * max_pending}, unless it is scheduled.
+     */
     int roomForKeys() {
         return keys == null || settings.waitingMax() == 0
                 ? Integer.MAX_VALUE
                 : settings.pendingMax() - (above == 0 ? keys.size() : keys.sizeThrough(position));
     }
 
-    /** Number of scheduled events that {@code max_pending} lets become due. Events that wait for their turn don't count, because they may wait for just these. */
+    /**
+     * Number of scheduled events that {@code max_pending} allows to become due. Events that wait for an earlier one
+     * don't count, because they may wait for exactly these.
+     */
     int roomToWake() {
         if (settings.ordered()) {
             return Integer.MAX_VALUE;
@@ -212,12 +236,15 @@ final class Group {
         return scheduled.isEmpty() || roomToWake() == 0 ? Long.MAX_VALUE : dueAtMs(scheduled.first());
     }
 
-    /** True if all pending events count for {@code max_pending}, so that other groups have room. */
+    /**
+     * True if the process has used three quarters of its room for events. All pending events then count for {@code
+     * max_pending}, so that other groups have room.
+     */
     boolean isServerCrowded() {
         return ports.kept() > GroupLimits.PROCESS_KEPT_MAX / 4 * 3;
     }
 
-    /** True if a group with keys has pending events that the position has yet to pass again. */
+    /** True if a group with keys was moved back, and has pending events above its position. */
     boolean hasPendingAbove() {
         return above > 0;
     }
@@ -226,12 +253,15 @@ final class Group {
         return pending.containsKey(id) || dead.containsKey(id);
     }
 
-    /** True if the event may not be given again. */
+    /** True if the event has reached {@code max_deliveries}, and may not be delivered again. */
     boolean isUsedUp(Kept kept) {
         return settings.deliveriesMax() != Units.NONE && kept.mark.deliveries() >= settings.deliveriesMax();
     }
 
-    /** True if the event's next delivery has no other event. So one bad event doesn't take its batch with it. */
+    /**
+     * True if the event has failed so often that its next delivery has no other event. So one bad event doesn't make
+     * dead letters of its whole batch.
+     */
     boolean goesAlone(Kept kept) {
         return kept.mark.nextDelivery() >= Math.max(2, Math.min(ALONE_FROM, settings.deliveriesMax()));
     }
@@ -305,7 +335,7 @@ final class Group {
                 ? Math.min(mark.dueMs() - ports.clock().wallMs(), GroupLimits.DELAY_MS_MAX)
                 : 0;
         long atMs = ports.nowMs() + Math.max(0, leftMs);
-        // With due_at, the times may stand in the place of the keys.
+        // With due_at, a record may have the due times in its field for keys.
         List<Long> times = settings.dueAt() != null && hold.times().isEmpty() ? hold.keys() : hold.times();
         for (int i = 0; i < hold.ids().size(); i++) {
             Position id = hold.ids().get(i);
@@ -376,7 +406,7 @@ final class Group {
         }
     }
 
-    /** Null if {@link #keys} decides. */
+    /** Returns the set for the event's state; null if {@link #keys} decides when the event is due. */
     private @Nullable Set<Kept> queue(Kept kept) {
         return switch (kept.mark.state()) {
             case HELD -> held;
@@ -388,14 +418,14 @@ final class Group {
 
     // ---- changes that aren't stored
 
-    /** Starts {@code ack_wait} of a held event again. */
+    /** Restarts {@code ack_wait} for a held event. */
     void extend(Kept kept) {
         held.remove(kept);
         kept.atMs = ports.nowMs();
         held.add(kept);
     }
 
-    /** Makes the events due whose delay is over. */
+    /** Makes delayed events due once their delay is over. */
     void endDelays() {
         long nowMs = ports.nowMs();
         while (!delayed.isEmpty() && delayed.first().atMs <= nowMs) {
@@ -443,13 +473,13 @@ final class Group {
         return (int) Math.max(0, Math.min(GroupLimits.KEPT_MAX - keptCount(), share));
     }
 
-    /** The pending event whose loss stops the group; null if there is none. */
+    /** Returns the gap of a lost pending event that stops the group; null if there is none. */
     @Nullable
     Gap stoppingLoss() {
         return gone != null && settings.stopsAtGap() && pending.containsKey(gone.to()) ? gone : null;
     }
 
-    /** Adds the changes that build this state. */
+    /** Adds the changes that rebuild this state, for a snapshot. */
     void describe(RecordPacker to) {
         to.add(name, new Change.Define(settings));
         to.add(name, new Change.Place(null, position, ordinal, reset));

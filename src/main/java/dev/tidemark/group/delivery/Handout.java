@@ -13,7 +13,7 @@ import java.util.List;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
-/** Gives events to one take: changes the group, and collects the answer. */
+/** Delivers events to one take: records the deliveries in the group, and builds the response. */
 final class Handout {
 
     private final Group group;
@@ -33,7 +33,10 @@ final class Handout {
         bytesLeft = take.bytesMax();
     }
 
-    /** Gives due events as far as they are fetched. True if these were all, and there is room for more. */
+    /**
+     * Delivers the due events, as far as they are fetched. Returns true if all were delivered, and the take has room
+     * for more.
+     */
     boolean giveDue(Offer offer, Function<Position, @Nullable Slice> fetched) {
         for (Kept kept : offer.due()) {
             Slice event = isFull() ? null : fetched.apply(kept.id);
@@ -55,7 +58,7 @@ final class Handout {
         return !isFull();
     }
 
-    /** Neighbours share a slice. */
+    /** Adds an event to the response. Adjacent events share a slice. */
     private void add(Slice event) {
         Slice last = events.isEmpty() ? null : events.get(events.size() - 1);
         if (last != null && last.chunk() == event.chunk() && last.to() == event.from()) {
@@ -69,7 +72,7 @@ final class Handout {
         return deliveries.size() >= take.max() || (bytesLeft <= 0 && !events.isEmpty());
     }
 
-    /** Gives up to {@code room} new events, and moves the position. */
+    /** Delivers up to {@code room} new events, and advances the group's position. */
     void giveNew(Feed feed, int room) {
         Feed.Passed passed =
                 feed.take(Math.min(room, take.max() - deliveries.size()), bytesLeft, group.settings.stopsAtGap());
@@ -89,7 +92,7 @@ final class Handout {
                 take.mode() == Take.Mode.NO_ACK);
     }
 
-    /** Tells of pending events that are gone. */
+    /** Adds gaps that were found earlier, such as those of lost pending events, to the start of the response. */
     void tell(List<Gap> gone) {
         gaps.addAll(0, gone);
     }

@@ -1,6 +1,6 @@
 package dev.tidemark.group.delivery;
 
-/** A consumer, as its group knows it. */
+/** A group's state for one consumer. */
 final class Holder {
 
     private static final int TICKETS = 8;
@@ -8,10 +8,10 @@ final class Holder {
     int pending;
     int held;
 
-    /** Time of its last call, monotonic milliseconds. */
+    /** Time of the consumer's last call, monotonic milliseconds. */
     long seenMs;
 
-    /** True if the last take that it got events from gave one alone. Not stored. */
+    /** True while the consumer holds an event that was delivered alone. Not stored. */
     boolean holdsAlone;
 
     private final long[] tickets = new long[TICKETS];
@@ -28,7 +28,7 @@ final class Holder {
         }
     }
 
-    /** True if one of its last takes with events had this ticket. */
+    /** True if one of the consumer's last takes with events had this ticket. */
     boolean hasTicket(long ticket) {
         for (long known : tickets) {
             if (known == ticket) {

@@ -9,7 +9,7 @@ final class Kept {
 
     final Position id;
 
-    /** The key with {@code order_key}. */
+    /** The hash of the event's key, in a group with {@code order_key}. */
     final long key;
 
     /** The {@link DueTime}, or the end of the last postponement; 0 if the event was never scheduled. */

@@ -13,11 +13,12 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The pending events of a group with {@code order_key}, by key. Keeps the rule: an event is delivered only if it is the lowest pending event
- * of its key, and no event of that key is held. One event loop.
+ * The pending events of a group with {@code order_key}, in one queue for each key. This class enforces the order: an
+ * event is delivered only if it is the lowest pending event of its key, and no event of that key is held. One event
+ * loop.
  */
 final class KeyQueues {
-    /** Heap of an event whose key has no other, roughly. */
+    /** Estimated heap of an event that is the only one in its queue. */
     static final int EVENT_BYTES = 190;
 
     private final Map<Long, Queue> queues = new HashMap<>();
@@ -30,13 +31,13 @@ final class KeyQueues {
     private static final class Queue {
         final NavigableMap<Position, Kept> events = new TreeMap<>();
 
-        /** More than one only if a journal has lost records. */
+        /** Number of held events; more than one only if a journal has lost records. */
         int held;
 
         /** True if the first event is scheduled. */
         boolean isPostponed;
 
-        /** The event that is among the due ones. */
+        /** This queue's event in the group's set of due events; null if there is none. */
         @Nullable
         Kept offered;
     }
@@ -44,7 +45,7 @@ final class KeyQueues {
     /** The first event of a key, and the number of its pending events. */
     record Backlog(Position first, int events) {}
 
-    /** @param due gets the events that the rule allows, and that have no delay */
+    /** @param due the group's set of due events, to which each key's first event is added once it may be delivered */
     KeyQueues(Set<Kept> due) {
         this.due = due;
     }
@@ -64,7 +65,7 @@ final class KeyQueues {
         }
     }
 
-    /** Notes that the delay of an event is over. */
+    /** Reports that an event's delay is over. */
     void delayEnded(Kept kept) {
         offerFirst(queueOf(kept));
     }
@@ -100,7 +101,7 @@ final class KeyQueues {
         queue.offered = next;
     }
 
-    /** True if the rule allows an event, which needn't be pending yet. */
+    /** True if no event of the key is held or comes before this one. The event needn't be pending yet. */
     boolean allows(long key, Position id) {
         Queue queue = queues.get(key);
         return queue == null || (queue.held == 0 && !queue.events.firstKey().isBefore(id));
@@ -116,14 +117,14 @@ final class KeyQueues {
         return queues.size() - postponed;
     }
 
-    /** Number of those that have an event up to a position. */
+    /** Number of keys that aren't postponed, and that have an event at or below a position. */
     int sizeThrough(Position position) {
         return (int) queues.values().stream()
                 .filter(queue -> !queue.isPostponed && !queue.events.firstKey().isAfter(position))
                 .count();
     }
 
-    /** The key with the most pending events. There must be one. */
+    /** Returns the longest queue. At least one queue must exist. */
     Backlog longest() {
         Queue longest = Collections.max(queues.values(), Comparator.comparingInt(queue -> queue.events.size()));
         return new Backlog(longest.events.firstKey(), longest.events.size());

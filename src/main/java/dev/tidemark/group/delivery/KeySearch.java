@@ -16,8 +16,9 @@ import java.util.Objects;
 import java.util.Set;
 
 /**
- * Moves the position of a group with {@code order_key} on, until a take has enough events of free keys. Every event that is passed begins as
- * waiting, and {@link KeyQueues} makes it due in its turn. So takes deliver only due events. One event loop.
+ * The {@link Search} of a group with {@code order_key}. It advances the position until a take has enough events whose
+ * keys are free. Every passed event begins as waiting, and {@link KeyQueues} makes it due once it is the first of its
+ * key. So takes deliver only due events. One event loop.
  */
 final class KeySearch implements Search {
     private final Group group;
@@ -49,7 +50,7 @@ final class KeySearch implements Search {
         return !feed.hasNews() && !step.isFull();
     }
 
-    /** The events that one call passes. */
+    /** Selects and collects the events that one call passes. */
     private final class Step implements Feed.Gate {
         final List<Position> ids = new ArrayList<>();
         final List<Long> keys = new ArrayList<>();
@@ -98,7 +99,8 @@ final class KeySearch implements Search {
             roomToPass--;
 
             if (again != null) {
-                // The acknowledgement of a held event would take it out of the replay.
+                // After a move back, wait at an event that is still held. If it were passed now, its acknowledgement
+                // would cancel the repeated delivery.
                 return again.mark.state() != State.HELD;
             }
             roomToKeep -= group.dead.containsKey(id) ? 0 : 1;

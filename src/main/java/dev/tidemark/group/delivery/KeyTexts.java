@@ -12,11 +12,11 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * Reads the keys of kept events for a view. A group stores only hashes, so a key goes with its erased payload. Keys that can't be read in time
- * are left out. One event loop.
+ * Reads the keys of pending and dead events from their payloads, for display. A group stores only hashes of keys, so
+ * erasing a payload also erases its key. Keys that can't be read in time are left out. One event loop.
  */
 final class KeyTexts {
-    /** Longest wait of a person's request. */
+    /** Longest wait for the keys, in a request that a person has made. */
     static final long WAIT_MS = 2_000;
 
     private static final int IDS_AT_ONCE = 100;
@@ -33,7 +33,7 @@ final class KeyTexts {
         this.path = path;
     }
 
-    /** Never fails. The ids must be in order. */
+    /** Reads the keys of these events, whose ids must be sorted. Never fails. */
     static Future<Map<Position, String>> of(Ledger ledger, Group group, List<Position> ids, long waitMs) {
         String path = group.settings.orderKey();
         if (path == null || ids.isEmpty()) {

@@ -25,7 +25,7 @@ import java.util.function.Consumer;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
-/** The groups of one stream, in memory and in their journal. Each change goes to both. One event loop. */
+/** The state of one stream's groups. Each change is applied in memory, and added to the journal. One event loop. */
 final class Ledger {
 
     final Source source;
@@ -39,9 +39,9 @@ final class Ledger {
     private boolean closed;
 
     /**
-     * Replays what a load has found.
+     * Rebuilds the groups by replaying the loaded records.
      *
-     * @param failed told once if a change can't be stored. The state is worthless then
+     * @param failed called once if a change can't be stored; the state must then be dropped
      */
     Ledger(Source source, JournalLog log, JournalLoad.Found found, GroupPorts ports, Consumer<Problem> failed) {
         this.source = source;
@@ -60,7 +60,10 @@ final class Ledger {
         }
     }
 
-    /** The journal was written for another stream of this name. Groups outlive only an adopted key that was written anew. */
+    /**
+     * Handles a journal that was written for an earlier stream of this name. Its groups are dropped, unless the stream
+     * is an adopted key that was recreated. They then start again at the beginning.
+     */
     private void beginAnew(boolean groupsStay) {
         for (Group old : List.copyOf(groups.values())) {
             apply(old.name, new Change.Drop());
@@ -74,7 +77,10 @@ final class Ledger {
         journal.snapshot();
     }
 
-    /** Gives out again whatever lost records may have given out. The snapshot keeps the next load from doing that once more. */
+    /**
+     * Moves groups back after a loss of records, so that events that may have been delivered come again. A new snapshot
+     * keeps the next load from repeating this.
+     */
     private void goBack() {
         for (Group group : groups.values()) {
             Position doubted = group.doubted;
@@ -99,7 +105,7 @@ final class Ledger {
         return groups.get(name);
     }
 
-    /** By name. */
+    /** Returns the groups, sorted by name. */
     Collection<Group> groups() {
         return groups.values();
     }
@@ -127,7 +133,8 @@ final class Ledger {
                         || !Objects.equals(
                                 define.settings().dueAt(),
                                 groups.get(name).settings.dueAt()))) {
-            // A key is fixed, so this is a new group, and the record of the deletion is lost.
+            // order_key and due_at never change. So this is a new group, and the record of the old one's deletion is
+            // lost.
             apply(name, new Change.Drop());
         }
         Group group = change instanceof Change.Define
@@ -150,7 +157,7 @@ final class Ledger {
     }
 
     /**
-     * Runs a read of the stream when there is room for a page.
+     * Runs a read of the stream once memory for a page is reserved.
      *
      * @param keptBytes heap that the reader keeps meanwhile
      * @param patient true to wait without a limit
@@ -163,7 +170,7 @@ final class Ledger {
                 read);
     }
 
-    /** Gives a result once all changes so far are stored. */
+    /** Returns a result once all changes so far are stored. */
     <T> Future<T> answer(T result) {
         return journal.stored().map(stored -> result);
     }

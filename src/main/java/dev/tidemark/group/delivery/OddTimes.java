@@ -9,13 +9,13 @@ final class OddTimes {
     private static final int YEARS_BEFORE = 2;
     private static final int YEARS_AFTER = 20;
 
-    /** The last job that was due years before its event. It has run at once, so only this remembers it. */
+    /** The last job that was due years before its event. Such a job runs at once, so nothing else remembers it. */
     private Position early = Position.ZERO;
 
     private long earlyYears;
     private long untilMs = Long.MIN_VALUE;
 
-    /** Notes the due time of an event that a group passes. */
+    /** Checks the due time of an event that the group passes. */
     void note(Ledger ledger, Position id, long dueMs) {
         long years = (eventMs(ledger, id) - dueMs) / YEAR_MS;
         if (dueMs > 0 && years >= YEARS_BEFORE) {
@@ -34,7 +34,10 @@ final class OddTimes {
         return nowMs < untilMs;
     }
 
-    /** Empty if no time is odd. The text quotes no payload, because that may be erased. */
+    /**
+     * Returns the warning; empty if no time is suspicious. The text quotes no payload, because that may be erased
+     * later.
+     */
     String warning(Ledger ledger, Group group) {
         Kept last = group.settings.dueAt() == null || group.scheduled.isEmpty() ? null : group.scheduled.last();
         long lateYears = last == null ? 0 : (last.dueMs - eventMs(ledger, last.id)) / YEAR_MS;

@@ -7,11 +7,12 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * The things that a group's state allows a take to get now.
+ * The events that a group's state allows a take to get now.
  *
- * @param due the due events, by id
- * @param alone true if the only due event goes alone
- * @param room most new events; not yet cut to the take's {@code max}. With keys, above 0 if the position may go on
+ * @param due the due events, sorted by id
+ * @param alone true if {@code due} has one event that must be delivered alone
+ * @param room most new events, not yet limited to the take's {@code max}. With keys, any value above 0 means that the
+ *     position may advance
  */
 record Offer(List<Kept> due, boolean alone, int room) {
 
@@ -31,8 +32,8 @@ record Offer(List<Kept> due, boolean alone, int room) {
         int room = room(group, take);
         List<Kept> due = new ArrayList<>();
         for (Kept kept : group.due) {
-            // After a move back, an event above the position comes in its turn. Only a group without keys makes an
-            // exception, if it can't go on otherwise.
+            // After a move back, a due event above the position waits until the position reaches it. A group without
+            // keys delivers it early if there is no room for new events, because the group would be stuck otherwise.
             if ((room > 0 || group.keys != null) && kept.id.isAfter(group.position)) {
                 break;
             }
@@ -51,7 +52,10 @@ record Offer(List<Kept> due, boolean alone, int room) {
         return new Offer(due, false, room);
     }
 
-    /** In an ordered group, events that wait for their turn above the position don't hold back those before them. */
+    /**
+     * Number of new events that the group has room for. In an ordered group, pending events above the position don't
+     * count, so they can't block the earlier events that they wait for.
+     */
     private static int room(Group group, Take take) {
         if (group.awaited() != null) {
             return 0;

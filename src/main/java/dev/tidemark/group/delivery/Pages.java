@@ -12,12 +12,12 @@ import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** The checks that all reads of groups share. */
+/** Reads pages for groups, with the checks that all their reads share. */
 final class Pages {
 
     private Pages() {}
 
-    /** The next page. Fails if the name has another stream by now. */
+    /** Reads the next page. Fails if the stream was replaced by another one of the same name. */
     static Future<ReadPage> next(Source source, Reads.Scan scan, int eventsMax, long bytesMax) {
         return scan.next(eventsMax, bytesMax)
                 .compose(page -> page.cursor().generation().equals(source.id().generation())
@@ -31,7 +31,7 @@ final class Pages {
     }
 
     /**
-     * The event that a read meets first.
+     * The first event that a read finds.
      *
      * @param id null if there is none
      * @param gaps those that lie before the event
@@ -39,7 +39,10 @@ final class Pages {
      */
     record First(@Nullable Position id, long ordinal, List<Gap> gaps, Position reached) {
 
-        /** The gaps that a take would meet. One at the stream's end counts once no event can come within it. */
+        /**
+         * Returns the gaps that a take would meet before the event. A gap at the stream's end counts only once no event
+         * can be added inside it.
+         */
         List<Gap> gapsMet() {
             return gaps.stream()
                     .filter(gap ->

@@ -10,18 +10,20 @@ import java.util.concurrent.atomic.AtomicInteger;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The groups that were dropped from memory because nobody uses them or their streams. Metrics count them without loading them again. Any
- * thread.
+ * Remembers the groups that were unloaded because they and their streams are unused. Metrics can then count them
+ * without loading them again. Any thread.
  */
 public final class RestingGroups {
-    /** Most groups whose figures are kept, and as many again that are behind. */
+    /**
+     * Most groups whose status is kept. Groups with a backlog or dead letters may raise the number to twice as many.
+     */
     private static final int FIGURES_MAX = 1_000;
 
     /**
-     * The groups of one stream.
+     * The unloaded groups of one stream.
      *
-     * @param figures empty if too many others have theirs
-     * @param sinceMs monotonic
+     * @param figures their status; empty if the limit was reached
+     * @param sinceMs time of the unloading, monotonic milliseconds
      */
     private record Resting(int count, List<GroupInfo> figures, long sinceMs) {}
 
@@ -55,10 +57,10 @@ public final class RestingGroups {
         }
     }
 
-    /** The groups of a stream, and the figures of those that have kept theirs. */
+    /** The number of a stream's unloaded groups, and their status if it was kept. */
     public record Known(int count, List<GroupInfo> figures) {}
 
-    /** Null unless the groups of a stream rest. */
+    /** Returns what is known of a stream's unloaded groups; null if they aren't recorded here. */
     public @Nullable Known of(StreamName stream) {
         Resting resting = streams.get(stream.value());
         return resting == null

@@ -7,9 +7,9 @@ import java.util.List;
 /** Moves a group's position past events that must wait, until a take has enough due ones. */
 interface Search {
     /**
-     * Passes events that the feed has read. True if the take could use another page.
+     * Passes events that the feed has read. Returns true if the take could use another page.
      *
-     * @param gaps gets the gaps that are passed. A take that only watches passes none
+     * @param gaps receives the gaps that are passed. A take with {@code max} 0 passes none
      */
     boolean advance(Feed feed, Take take, List<Gap> gaps);
 }

@@ -42,8 +42,8 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The groups of a shard's streams. Those of a stream are loaded at their first use, and belong to one event loop. If a change can't be
- * stored, their state is dropped, and the next call loads it again. Any thread.
+ * Implements {@link Groups} for one shard. A stream's groups are loaded at their first use, and belong to one event
+ * loop. If a change can't be stored, their state is dropped, and the next call loads it again. Any thread.
  */
 public final class ShardGroups implements Groups {
 
@@ -56,7 +56,10 @@ public final class ShardGroups implements Groups {
     /** Each entry is used only on the event loop of its stream. */
     private final Map<StreamName, Future<StreamGroups>> loaded = new ConcurrentHashMap<>();
 
-    /** The decisions about expiries that calls wait for; used like {@link #loaded}. */
+    /**
+     * The running checks of streams' expiry, which calls wait for. Each entry is used only on the event loop of its
+     * stream.
+     */
     private final Map<StreamName, Future<Void>> expiries = new ConcurrentHashMap<>();
 
     public final RestingGroups resting;
@@ -97,7 +100,7 @@ public final class ShardGroups implements Groups {
         return notices.current();
     }
 
-    /** Tells that a stream or its journal may have been deleted, or that another stream may have its name. */
+    /** Reports that a stream or its journal may have been deleted, or that another stream may have its name. */
     public void changed(StreamName stream) {
         resting.remove(stream);
         if (loaded.containsKey(stream)) {
@@ -123,7 +126,7 @@ public final class ShardGroups implements Groups {
             if (groups.calls() == calls && store.isIdle(stream) && loaded.remove(stream, known)) {
                 groups.close(whyEnded(stream));
                 resting.add(stream, figures);
-                // A stream that wakes meanwhile has found nothing to remove.
+                // Check again, because a stream that woke meanwhile found no entry to remove.
                 if (!store.isIdle(stream)) {
                     resting.remove(stream);
                 }
@@ -131,7 +134,7 @@ public final class ShardGroups implements Groups {
         });
     }
 
-    /** Ends all calls under way, and takes no more. */
+    /** Ends all running calls, and refuses new ones. */
     public void stop() {
         stopped = true;
         census.end();
@@ -173,7 +176,10 @@ public final class ShardGroups implements Groups {
         return result.future();
     }
 
-    /** A call that stores nothing isn't stopped by the fence, and would show the state from before a take-over. */
+    /**
+     * Fails a read-only call if the shard may have another owner. The fence stops only writes, so such a call could
+     * show the state from before a take-over.
+     */
     private <T> Future<T> ofOwner(Future<T> view) {
         return view.compose(shown -> {
             Problem doubt = store.doubtOfOwner();
@@ -185,7 +191,10 @@ public final class ShardGroups implements Groups {
         return Problem.isNotFound(failure) ? Objects.requireNonNullElse(store.doubtOfOwner(), failure) : failure;
     }
 
-    /** All calls wait for the same decision, so that a later one can't overtake. */
+    /**
+     * Records a use of the stream, which may first have to decide its expiry. All calls wait for the same decision, so
+     * that they keep their order.
+     */
     private Future<?> use(StreamName stream) {
         Future<Void> underWay = expiries.get(stream);
         if (underWay != null) {
@@ -269,17 +278,17 @@ public final class ShardGroups implements Groups {
         return ofOwner(onLoop(stream, source -> all(source, StreamGroups::list)));
     }
 
-    /** The same list for an overview of many streams. It doesn't wake the stream. */
+    /** Like {@link #list}, for an overview of many streams. Doesn't wake the stream. */
     public Future<List<GroupInfo>> glance(StreamName stream) {
         return look(stream, StreamGroups::glance);
     }
 
-    /** The same list for metrics. It doesn't wake the stream, and doesn't wait for memory. */
+    /** Like {@link #list}, for metrics. Doesn't wake the stream, and doesn't wait for memory. */
     public Future<List<GroupInfo>> measure(StreamName stream) {
         return look(stream, groups -> groups.list(true));
     }
 
-    /** Doesn't count as a use of the stream. */
+    /** Lists a stream's groups without counting as a use of the stream. */
     private Future<List<GroupInfo>> look(StreamName stream, Function<StreamGroups, Future<List<GroupInfo>>> list) {
         Promise<List<GroupInfo>> result = callers.promise();
         lane(stream).loop().post(() -> run(stream, source -> all(source, list)).onComplete(result));
@@ -292,7 +301,7 @@ public final class ShardGroups implements Groups {
                 : Future.succeededFuture(List.of());
     }
 
-    /** Makes a call that hands out up to so many events. They count as memory until the caller has them. */
+    /** Runs a call that delivers up to {@code events} events. Their memory stays reserved until the caller has them. */
     private <T> Future<T> hand(GroupId group, int events, BiFunction<StreamGroups, Lease, Future<T>> call) {
         Lease handed = lane(group.stream()).memory().lease(MemoryUse.TAKES);
         return handed.until(call(group, groups -> {
@@ -306,7 +315,7 @@ public final class ShardGroups implements Groups {
     @Override
     public Future<Put> put(GroupId group, Start start, Map<String, @Nullable Object> settings, Existing existing) {
         return onLoop(group.stream(), source -> {
-            // A request that is wrong makes no journal.
+            // Validate first, so that an invalid request creates no journal.
             var unused = GroupSettings.DEFAULT.with(settings);
             Future<?> checked = hasJournal(group.stream()) ? Future.succeededFuture() : Starts.find(source, start);
             return checked.compose(valid -> load(source))

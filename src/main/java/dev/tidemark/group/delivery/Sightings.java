@@ -6,20 +6,24 @@ import java.util.NavigableMap;
 import java.util.TreeMap;
 
 /**
- * The times at which a group with {@code delay} first saw events whose ids are ahead of the clock. Such an id says nothing about the event's
- * age, so the delay counts from the sighting. Not stored: after a load, these events wait once more. One event loop.
+ * Records when a group with {@code delay} first saw events whose ids are ahead of the clock. Such an id says nothing
+ * about the event's age, so the delay counts from that sighting. Not stored: after a load, these events wait once more.
+ * One event loop.
  */
 final class Sightings {
-    /** Greatest lead of ids over the clock that is normal, after bursts and starts. */
+    /** Ids may be this far ahead of the clock in normal operation, after bursts and starts. */
     private static final long AHEAD_MS_MAX = 15_000;
 
-    /** Sightings within such a part of the delay count as the last of them, which bounds their number. */
+    /**
+     * The delay is divided into this many intervals. Only the last sighting of each interval is kept, which bounds
+     * their number.
+     */
     private static final int PARTS = 256;
 
     /** Each position with a wall time at which the stream had reached it. Both rise. */
     private final NavigableMap<Position, Long> seen = new TreeMap<>();
 
-    /** Notes that the stream has all events up to {@code newest}. */
+    /** Records that the stream has all events up to {@code newest} at this time. */
     void note(Group group, Position newest, long wallMs) {
         seen.headMap(group.position, true).clear();
         if (!seen.isEmpty() && seen.lastEntry().getValue() > wallMs) {
@@ -36,12 +40,12 @@ final class Sightings {
         }
         seen.put(newest, wallMs);
         if (seen.size() > 2 * PARTS) {
-            // The next one is older than the delay too.
+            // Drop the oldest sighting. The next one is also older than the delay, so no event is delayed by this.
             seen.pollFirstEntry();
         }
     }
 
-    /** The time from which an event's delay counts. It never falls from one id to the next. */
+    /** Returns the time from which an event's delay counts. It never falls from one id to the next. */
     long sinceMs(Position id) {
         Map.Entry<Position, Long> sighting = seen.ceilingEntry(id);
         return sighting == null ? id.ms() : Math.min(id.ms(), sighting.getValue());

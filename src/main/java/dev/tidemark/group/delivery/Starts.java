@@ -18,7 +18,7 @@ import java.util.function.Function;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
-/** Finds the place that a {@link Start} names. */
+/** Resolves a {@link Start} to a position in the stream. */
 final class Starts {
 
     private static final Pattern DATE = Pattern.compile("\\d{4}-\\d\\d-\\d\\d");
@@ -26,8 +26,10 @@ final class Starts {
     private Starts() {}
 
     /**
+     * A resolved start.
+     *
      * @param place the change that moves a group there
-     * @param known the gaps that were there before, and reach above the place
+     * @param known the gaps that the group starts inside, and that it won't report
      */
     record Found(Change.Place place, List<KnownGap> known) {}
 
@@ -64,7 +66,10 @@ final class Starts {
         return atTime(source, TimeText.parseBound(after));
     }
 
-    /** The group gets the events from that time on. A time beyond the last event skips none that come later. */
+    /**
+     * Finds the start for the events from a time on. A time after the last event acts like {@code latest}, and skips no
+     * future events.
+     */
     private static Future<Found> atTime(Source source, long ms) {
         Generation generation = source.id().generation();
         if (ms <= (generation.isAdopted() ? 0 : EventId.EPOCH_MS)) {
@@ -78,21 +83,30 @@ final class Starts {
                                 : find(source, Start.LATEST));
     }
 
-    /** The events that retention has removed so far are no gap for a group that begins at the earliest one. */
+    /**
+     * Selects the gaps that a group skips when it begins at the earliest event: those that retention has caused so far.
+     */
     private static List<Gap> expired(Pages.First next) {
         return next.gaps().stream()
                 .takeWhile(gap -> gap.reason() == Gap.Reason.EXPIRED)
                 .toList();
     }
 
-    /** A group that begins at the end misses nothing that was lost before, also behind the last event. */
+    /**
+     * Selects the gaps that a group skips when it begins at the end: all earlier losses, including one after the last
+     * event.
+     */
     private static List<Gap> old(Pages.First next) {
         return Stream.concat(expired(next).stream(), next.gapsMet().stream())
                 .distinct()
                 .toList();
     }
 
-    /** @param passing picks the gaps behind the position that the group begins behind */
+    /**
+     * Finds the start after a position.
+     *
+     * @param passing selects the gaps after that position that the group skips without reporting them
+     */
     private static Future<Found> behind(Source source, Position position, Function<Pages.First, List<Gap>> passing) {
         long lastOrdinal = source.lastOrdinal();
         return Pages.first(source, source.above(position)).map(next -> {

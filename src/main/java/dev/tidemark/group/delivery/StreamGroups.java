@@ -42,7 +42,10 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** The loaded groups of one stream: creates, changes and deletes them, and passes other calls on to their parts. One event loop. */
+/**
+ * The loaded groups of one stream. This class creates, changes and deletes them, and passes other calls to each group's
+ * {@link Takes}, {@link Verbs} and {@link Views}. One event loop.
+ */
 final class StreamGroups {
 
     private static final Logger LOG = LoggerFactory.getLogger(StreamGroups.class);
@@ -52,21 +55,24 @@ final class StreamGroups {
 
     /** Heap of an entry in a list of groups, consumers or pending events, with its text in the response. */
     private static final int ENTRY_BYTES = 1 << 10;
-    /** Longest list that needs no room of its own. */
+    /** Longest list that needs no reservation of memory. */
     private static final int SHORT_LIST = 64;
-    /** Number of reads that one list of groups has under way. */
+    /** Most reads that run at the same time for one list of groups. */
     private static final int LIST_READS = 8;
 
     private final Ledger ledger;
     private final JournalLog log;
     private final Map<String, Parts> used = new LinkedHashMap<>();
 
-    /** Number of calls that have begun, and of those that haven't ended. */
+    /** Number of calls that have begun. {@link #underWay} counts those that haven't ended. */
     private long calls;
 
     private final AtomicInteger underWay = new AtomicInteger();
 
-    /** The mark that the first postponement needs; null before that. Later verbs wait for it, so that none overtakes. */
+    /**
+     * The marking of the journal with the format that the first postponement needs; null before that. Later verbs wait
+     * for it, so that they keep their order.
+     */
     private @Nullable Future<Void> marking;
 
     private record Parts(Group group, Verbs verbs, Takes takes, Views views) {}
@@ -74,18 +80,19 @@ final class StreamGroups {
     StreamGroups(Ledger ledger, JournalLog log) {
         this.ledger = ledger;
         this.log = log;
-        // The journal's record may have come back from an older copy than its events.
+        // Mark the format again, because the journal's stream record may have been restored from an older copy than its
+        // events.
         var unused = log.mark(
                 ledger.groups().stream().mapToInt(Group::storedFormat).max().orElse(1));
         for (Group group : ledger.groups()) {
-            // Kept events show that the path is right, even if the next ones lack it.
+            // Pending events with a key or due time show that the path is right, even if the next events lack it.
             group.hasSeenKey = group.keys == null
                     ? !group.scheduled.isEmpty()
                     : group.pending.values().stream().anyMatch(kept -> kept.key != KeyPath.NONE);
         }
     }
 
-    /** False if the stream or the journal has gone since the load. */
+    /** False if the stream or the journal was deleted since the load. */
     boolean isCurrent() {
         return ledger.source.exists() && log.exists();
     }
@@ -97,7 +104,7 @@ final class StreamGroups {
         return Future.succeededFuture(this).compose(call).andThen(ended -> underWay.decrementAndGet());
     }
 
-    /** Number of events that a take may add besides those that it gets. */
+    /** Number of waiting or scheduled events that a take may add to a group, besides those that it delivers. */
     int waitingMax(GroupId id) {
         Group group = ledger.find(id.name());
         return group == null ? 0 : group.settings.dueAt() == null ? group.settings.waitingMax() : GroupLimits.KEPT_MAX;
@@ -107,13 +114,16 @@ final class StreamGroups {
         return calls;
     }
 
-    /** True if the journal has all that a load needs: no call is under way, and no event waits for its acknowledgement. */
+    /**
+     * True if the groups can be unloaded: no call is running, all changes are stored, and no event is pending or dead.
+     */
     boolean isAtRest() {
         return underWay.get() == 0
                 && ledger.journal.stored().succeeded()
                 && ledger.groups().stream()
                         .allMatch(group ->
-                                // A view at rest couldn't tell when a delayed event falls behind.
+                                // A group with a delay stays loaded, because a saved status can't show when its next
+                                // event becomes overdue.
                                 group.keptCount() == 0
                                         && group.settings.delayMs() == 0
                                         && !group.oddTimes.isWarning(ledger.ports.nowMs()));
@@ -135,7 +145,7 @@ final class StreamGroups {
         return parts;
     }
 
-    /** Runs a call for a group that exists, and then serves the takes that it may have helped. */
+    /** Runs a call for an existing group, and then serves the waiting takes that the call may have unblocked. */
     private <T> Future<T> with(GroupId id, Function<Parts, Future<T>> call) {
         Group group = ledger.find(id.name());
         if (group == null || !ledger.has(group)) {
@@ -153,7 +163,7 @@ final class StreamGroups {
         return listing(ledger.groups().size(), () -> list(false));
     }
 
-    /** The same list, which leaves an idle stream idle. */
+    /** Lists the groups, and leaves an idle stream idle. */
     Future<List<GroupInfo>> glance() {
         return listing(ledger.groups().size(), () -> list(true));
     }
@@ -175,7 +185,7 @@ final class StreamGroups {
         return Future.all(all).compose(seen -> ledger.answer(seen.list()));
     }
 
-    /** Makes a list when there is room for so many entries. */
+    /** Builds a list once memory for this many entries is reserved. */
     private <T> Future<T> listing(int entries, Supplier<Future<T>> list) {
         long bytes = entries <= SHORT_LIST ? 0 : (long) ENTRY_BYTES * entries;
         return ledger.ports.memory().with(new ClientMemory.Demand(MemoryUse.TAKES, bytes), room -> list.get());
@@ -217,7 +227,11 @@ final class StreamGroups {
         return archived(show(id)).map(info -> new Groups.Put(info, true));
     }
 
-    /** @param marked a format with which the journal is known to be marked */
+    /**
+     * Changes the settings of an existing group.
+     *
+     * @param marked a format with which the journal is known to be marked
+     */
     private Future<Void> change(
             Parts parts, Map<String, @Nullable Object> changes, Groups.Existing existing, int marked) {
         GroupSettings before = parts.group.settings;
@@ -283,7 +297,7 @@ final class StreamGroups {
                 }));
     }
 
-    /** A move ends a stop at pending events too: those that are gone count as missed. */
+    /** Counts lost pending events as missed, so that a move also ends a stop that they have caused. */
     private Future<Void> passLosses(Parts parts) {
         if (!parts.group.settings.stopsAtGap() || parts.group.pending.isEmpty()) {
             return Future.succeededFuture();
@@ -303,7 +317,7 @@ final class StreamGroups {
         parts.takes.moved();
     }
 
-    /** Gives a result once the changes so far would outlive a loss of Redis. */
+    /** Returns a result once the changes so far would survive a loss of Redis. */
     private <T> Future<T> archived(Future<T> result) {
         Promise<Void> archived = Promise.promise();
         Problem late = Problem.unavailable(
@@ -353,7 +367,7 @@ final class StreamGroups {
                 .compose(forced -> with(id, parts -> ledger.answer(parts.verbs.release(release, forced))));
     }
 
-    /** The events that a release adds to the pending ones. */
+    /** Finds the events that a forced release adds to the pending ones. */
     private Future<Set<Position>> forced(Group group, Release release) {
         List<Position> ids = release.ids().stream()
                 .filter(id -> release.forces() && !group.keeps(id) && !id.equals(ledger.source.finish()))

@@ -27,24 +27,24 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Serves the takes of one group in turn. Events are read first, one read at a time; then a take is decided and recorded in one step, from the
- * state of that moment. One event loop.
+ * Serves the takes of one group in the order of their arrival. Events are read first, one read at a time. Then a take
+ * is decided and recorded in one step, from the state of that moment. One event loop.
  */
 final class Takes {
 
-    /** Pause before a part of the stream that is away is asked for again. */
+    /** Pause before an unreachable part of the stream is read again. */
     private static final long RETRY_MS = 250;
 
-    /** Time without takes after which the group lets go of the stream. */
+    /** Time without takes after which the group drops its read-ahead, and stops following the stream. */
     private static final long REST_MS = 5_000;
 
-    /** A filter's matches, and events of free keys, wait no longer than this many pages for more. */
+    /** Most pages that a take searches for further matches, free keys or due jobs, once it has something to deliver. */
     private static final int SEARCH_PAGES = 16;
 
-    /** Interval at which the position of a filter without matches is stored. */
+    /** Interval at which the position is stored while a filter finds no matches. */
     private static final long PLACE_MS = 1_000;
 
-    /** Heap of a take that waits, roughly. */
+    /** Estimated heap of a waiting take. */
     private static final int WAITING_BYTES = 1 << 10;
 
     private static final class Waiting {
@@ -77,7 +77,7 @@ final class Takes {
         ANSWERED,
         /** There is nothing for this take. */
         WAITS,
-        /** A read has ended at once, so the take can be looked at again. */
+        /** A read has completed at once, so the take can be served again. */
         AGAIN,
         READING
     }
@@ -89,10 +89,10 @@ final class Takes {
     private final ErasedJobs erased;
     private final EventLoop loop;
 
-    /** By ticket, oldest first. */
+    /** The waiting takes by ticket, oldest first. */
     private final Map<Long, Waiting> waiting = new LinkedHashMap<>();
 
-    /** Rises whenever the stream's end has to be looked at again. */
+    /** A counter that rises whenever the stream's end must be checked again, as after a new take or an append. */
     private long ask;
 
     private long reads;
@@ -105,21 +105,21 @@ final class Takes {
     /** Null unless the group has {@code order_key} or {@code due_at}. */
     private final @Nullable Search search;
 
-    /** Counts {@link #feed}, {@link #fetched} and {@link #copies}. */
+    /** The memory lease for {@link #feed}, {@link #fetched} and {@link #copies}. */
     private final Lease readAhead;
 
     private final ClientMemory memory;
 
-    /** Pending events that were found gone, for the next answer. */
+    /** Gaps for the next response: lost pending events, gaps that a search has passed, and those of withdrawn takes. */
     private final List<Gap> untold = new ArrayList<>();
 
     private final ToldGaps told = new ToldGaps();
 
-    /** The failure of the last read, which holds until {@link #ask} rises above {@code failedAsk}. */
+    /** The failure of the last read. It applies, without a retry, until {@link #ask} rises above {@code failedAsk}. */
     private @Nullable Throwable failure;
 
     private long failedAsk;
-    /** The erasures that the pages know of. */
+    /** The stream's count of erasures when the buffered pages were read. A new erasure drops these pages. */
     private long erasures;
 
     private long placedMs;
@@ -147,7 +147,11 @@ final class Takes {
                 : group.keys == null ? null : new KeySearch(group, verbs, copies);
     }
 
-    /** @param handed counts the events until the caller has them */
+    /**
+     * Queues a take, and serves it as soon as possible.
+     *
+     * @param handed a lease that counts the events' memory until the caller has them
+     */
     Future<Taken> take(Take take, Lease handed) {
         if (take.mode() == Take.Mode.NO_ACK) {
             verbs.refuseWithKeys("NOACK");
@@ -203,13 +207,13 @@ final class Takes {
         }
     }
 
-    /** The position up to which there is nothing to give. */
+    /** The position up to which there is nothing to deliver. */
     Position looked() {
         Position skippable = feed == null ? null : feed.skippable();
         return skippable == null ? group.position : skippable;
     }
 
-    /** Drops what was read ahead, because the position, the delay or a pause was set. */
+    /** Drops the read-ahead, because the position, the delay or the pause has changed. */
     void moved() {
         dropPages();
         ask++;
@@ -236,7 +240,10 @@ final class Takes {
                 + (fetched.isEmpty() ? 0 : Pinned.bytes(List.copyOf(fetched.values()))));
     }
 
-    /** Lets the pages give way to other requests. A take that is being collected keeps them, so that it comes to an end. */
+    /**
+     * Lets other requests reclaim the memory of the buffered pages. The pages stay during a read, so that its take can
+     * finish.
+     */
     private void offerPages() {
         countPages();
         if (!reading) {
@@ -270,7 +277,7 @@ final class Takes {
 
     // ---- serving
 
-    /** Serves the takes that can be served. Called after each change that may let one go on. */
+    /** Serves all takes that can be served. Called after each change that may unblock one. */
     void serve() {
         if (reading || waiting.isEmpty() || !ledger.has(group)) {
             return;
@@ -357,7 +364,10 @@ final class Takes {
         return Turn.ANSWERED;
     }
 
-    /** The first due event must be at hand. With keys, events without a copy may lie anywhere among the others, and get one try. */
+    /**
+     * True if due events must be read from the stream first. The first due event is always needed. With keys or due
+     * times, any of them may lack a cached copy, so each take tries once to read them all.
+     */
     private boolean needsFetch(Waiting next, Offer offer, @Nullable Throwable away) {
         int needed = search == null || next.hasFetched || away != null ? 1 : Integer.MAX_VALUE;
         for (int i = 0; i < Math.min(needed, offer.due().size()); i++) {
@@ -369,7 +379,10 @@ final class Takes {
         return false;
     }
 
-    /** A take gets all that the stream had when the take came, up to its limits. Only a search for matches or free keys may be cut short, or any take while memory is short. */
+    /**
+     * True if the take needs another page. A take gets everything that the stream had when the take arrived, up to its
+     * limits. It ends sooner only in a long search for matches or free keys, or while memory is short.
+     */
     private boolean needsPage(Waiting next, Feed ahead, int room, boolean hasNews) {
         if (ahead.suffices(room, next.take.bytesMax(), group.settings.stopsAtGap())
                 || (hasNews && !memory.hasSpare())) {
@@ -383,7 +396,7 @@ final class Takes {
         return ahead.endAsk < (hasNews || !next.waits() ? next.ask : ask);
     }
 
-    /** Stores how far a filter has come without a match, unless that was done a short while ago. */
+    /** Stores the position that a filter has reached without a match, unless it was stored within {@code pauseMs}. */
     private void place(Waiting next, Feed ahead, long pauseMs) {
         if (ahead.skippable() != null && usedMs - placedMs >= pauseMs) {
             placedMs = usedMs;
@@ -450,7 +463,7 @@ final class Takes {
         ledger.answer(taken).onComplete(next.answer);
     }
 
-    /** A take's acknowledgements are stored before it fails. */
+    /** Fails a take, after its acknowledgements are stored. */
     private void fail(Waiting next, Throwable why) {
         next.cancelTimer.run();
         ledger.journal.stored().onComplete(stored -> next.answer.fail(why), next.answer::fail);
@@ -485,12 +498,15 @@ final class Takes {
         });
     }
 
-    /** Only the first read of a turn may go on at once, so that a long search doesn't hold the event loop. */
+    /**
+     * Starts a read for a take. Within one call of {@link #serve()}, only the first read may continue synchronously, so
+     * that a long search doesn't block the event loop.
+     */
     private Turn read(Take take, Function<Lease, Future<Void>> read) {
         long asked = ask;
         reads++;
         countPages();
-        // A socket's take keeps its place in the queue, as a subscription does.
+        // A prefetching take, from a socket, waits for memory without a time limit, as a subscription does.
         Future<Void> noted = ledger.withPage(readAhead.bytes(), take.mode() == Take.Mode.AHEAD, read)
                 .andThen(done -> {
                     countPages();
@@ -514,7 +530,10 @@ final class Takes {
 
     // ---- time
 
-    /** One timer serves due events, retries and the rest. None runs for a group that nobody uses. */
+    /**
+     * Sets the group's one timer for the next due event, retry, or release of the read-ahead. An unused group has no
+     * timer.
+     */
     private void setAlarm() {
         long nowMs = ledger.ports.nowMs();
         long atMs = waiting.isEmpty()

@@ -5,11 +5,17 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 
-/** The gaps of a group's last takes that had any. No client has seen those of a take that is withdrawn or repeated. One event loop. */
+/**
+ * Remembers the gaps in the responses to a group's recent takes. If such a take is withdrawn or repeated, no client has
+ * seen its gaps, so they are reported again. One event loop.
+ */
 final class ToldGaps {
     private static final int TAKES_MAX = 8;
 
-    /** The Redis port passes over gaps, and takes again with the same ticket. That must come to an end. */
+    /**
+     * Most reports for one ticket. The Redis port skips gaps and takes again with the same ticket, which would
+     * otherwise never end.
+     */
     private static final int TIMES_MAX = 3;
 
     private record Told(List<Gap> gaps, int times) {}
@@ -29,7 +35,7 @@ final class ToldGaps {
         return byTicket.containsKey(ticket);
     }
 
-    /** Removes the gaps that must be told again. */
+    /** Removes and returns the gaps of a withdrawn take that must be reported again. */
     List<Gap> withdraw(long ticket) {
         Told told = byTicket.get(ticket);
         if (told == null || told.times >= TIMES_MAX) {

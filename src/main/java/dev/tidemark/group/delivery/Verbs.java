@@ -30,14 +30,20 @@ import java.util.function.ToLongFunction;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/** Decides what happens to the pending events of one group, but for takes and claims. One event loop. */
+/**
+ * Changes the pending events and the consumers of one group: acknowledgements, releases, retries, time-outs and the
+ * like. {@link Takes} and {@link Claims} choose the events to deliver. One event loop.
+ */
 final class Verbs {
 
     private static final long DELAY_MS_FIRST = 1_000;
     private static final long DELAY_MS_LAST = 300_000;
     private static final String USED_UP = "max_deliveries";
 
-    /** Number of consumers that a group may have even if others have used up the quota, until that is exceeded by half. */
+    /**
+     * Number of consumers that a group may have even if other groups have used up the process's quota, as long as that
+     * isn't exceeded by half.
+     */
     private static final int CONSUMERS_ASSURED = 16;
 
     private final Ledger ledger;
@@ -56,13 +62,17 @@ final class Verbs {
         change(group.hold(kept, mark));
     }
 
-    /** Makes an event pending out of turn, which only a group without keys allows. */
+    /** Makes an event pending regardless of the group's position. Only a group without keys allows this. */
     void force(Position id, Mark mark) {
         change(new Change.Hold(mark, List.of(id), List.of()));
         count(1, 0, 0, 0);
     }
 
-    /** @throws Problem conflict if the group has keys, whose order this option would break, or due times */
+    /**
+     * Refuses an option of the Redis port that would bypass a group's order or due times.
+     *
+     * @throws Problem conflict if the group has {@code order_key}, {@code delay} or {@code due_at}
+     */
     void refuseWithKeys(String option) {
         if (group.keys != null) {
             throw new Problem(
@@ -77,17 +87,18 @@ final class Verbs {
     }
 
     /**
-     * Moves the position on.
+     * Advances the group's position, and counts what it has passed.
      *
-     * @param hold the events among the things that are passed
-     * @param acknowledges true if these count as acknowledged instead
+     * @param hold the change that makes the passed events pending
+     * @param acknowledges true if the events count as acknowledged instead
      */
     void pass(Feed.Passed passed, Change.Hold hold, boolean acknowledges) {
         Position position = passed.position;
         if (position == null) {
             return;
         }
-        // After a move back, some of the events may be pending already. They begin anew, and are counted once.
+        // After a move back, some of the events may be pending already. Their state is reset, and they are counted only
+        // once.
         int before = group.keptCount();
         if (!hold.ids().isEmpty() && !acknowledges) {
             change(hold);
@@ -116,7 +127,7 @@ final class Verbs {
     }
 
     /**
-     * Makes room for a consumer that is new, at the cost of an idle one.
+     * Makes room for a new consumer, by forgetting idle ones if memory is short.
      *
      * @throws Problem overloaded if there is no room
      */
@@ -138,7 +149,7 @@ final class Verbs {
         }
     }
 
-    /** Forgets the consumer without events that has been idle for longest. False if all have events. */
+    /** Forgets the longest-idle consumer that has no pending events. Returns false if there is none. */
     @CanIgnoreReturnValue
     private boolean forgetIdlest() {
         Optional<String> idlest = group.consumers.entrySet().stream()
@@ -149,7 +160,7 @@ final class Verbs {
         return idlest.isPresent();
     }
 
-    /** Notes a call of a consumer, and adds one that is new. */
+    /** Records a call of a consumer, and adds the consumer if it is new. */
     Holder meet(String consumer) {
         if (!group.consumers.containsKey(consumer)) {
             if (group.consumers.size() >= GroupLimits.CONSUMERS_MAX) {
@@ -162,7 +173,7 @@ final class Verbs {
         return holder;
     }
 
-    /** Gives the number of the consumer's pending events, which are forgotten. */
+    /** Removes a consumer, and forgets its pending events. Returns their number. */
     long remove(String consumer) {
         if (!group.consumers.containsKey(consumer)) {
             return 0;
@@ -198,7 +209,7 @@ final class Verbs {
         }
     }
 
-    /** Forgets those of the events that are pending, because the stream no longer has them. Gives their ids. */
+    /** Counts the pending events among {@code gone} as missed, and forgets them. Returns their ids. */
     List<Position> miss(Collection<Position> gone) {
         List<Position> missed = gone.stream().filter(group.pending::containsKey).toList();
         forget(missed);
@@ -221,7 +232,7 @@ final class Verbs {
         return new Gap(ledger.source.id().generation().lastBelow(id), id, reason, 1);
     }
 
-    /** The refusal of a group that the loss of a pending event has stopped. */
+    /** Builds the error for a group that is stopped by the loss of a pending event. */
     Problem stoppedByPending(Gap gone) {
         return stopped(
                 "the pending event " + ledger.source.id().generation().idText(gone.to()) + " is missing",
@@ -231,7 +242,9 @@ final class Verbs {
                 group.position);
     }
 
-    /** Warns that the group has stopped, and gives the refusal. A move to {@code cursor} ends the stop. */
+    /**
+     * Warns that the group has stopped, and returns the error for the client. A move to {@code cursor} ends the stop.
+     */
     Problem stopped(String cause, Gap.Reason reason, String advice, Position cursor) {
         String text = cause + " (" + reason.text() + "), and on_gap is stop; " + advice;
         ledger.ports.notices().warn(ledger.id(group), text, Notices.STATE_MS);
@@ -246,13 +259,16 @@ final class Verbs {
                 .warn(ledger.id(group), "events were gone before the group was done with them", Notices.LOSS_MS);
     }
 
-    /** Ends the delays and the waits for acknowledgements whose time is over. */
+    /** Applies all time-outs that have passed: of delays, of {@code ack_wait}, and of scheduled events. */
     void expire() {
         endWaits();
         wake();
     }
 
-    /** Makes scheduled events due, earliest first, as far as {@code max_pending} allows. Those with a wrong time die. */
+    /**
+     * Makes scheduled events due, earliest first, as far as {@code max_pending} allows. Events with an invalid due time
+     * become dead.
+     */
     void wake() {
         if (group.scheduled.isEmpty()) {
             return;
@@ -266,7 +282,7 @@ final class Verbs {
             } else if (first.dueMs <= wallMs && room > 0) {
                 mark(first, first.mark.due());
                 group.outdatesFeed |= first.id.isAfter(group.position);
-                // With keys, an event that isn't the first of its key takes no place.
+                // Count the room again at its end, because an event that isn't the first of its key has used none.
                 room = room > 1 ? room - 1 : group.roomToWake();
             } else {
                 return;
@@ -286,7 +302,10 @@ final class Verbs {
         giveBack(over, kept -> 0);
     }
 
-    /** Makes held events due after a delay, or dead. In an ordered group, all held events follow. */
+    /**
+     * Makes held events due after a delay, or dead if their deliveries are used up. In an ordered group, all other held
+     * events get the same delay.
+     */
     private void giveBack(List<Kept> events, ToLongFunction<Kept> delayMs) {
         long wallMs = ledger.ports.clock().wallMs();
         long longestMs = -1;
@@ -315,7 +334,7 @@ final class Verbs {
         mark(kept, delayMs == 0 ? kept.mark.due() : kept.mark.delayedUntil(wallMs + delayMs));
     }
 
-    /** Makes the events of a take due as if they had never been given. */
+    /** Makes the events of a take due, as if they had never been delivered. */
     void withdraw(String consumer, long ticket) {
         List<Kept> given = group.held.stream()
                 .filter(kept -> kept.mark.ticket() == ticket && kept.isHeldBy(consumer))
@@ -324,7 +343,7 @@ final class Verbs {
     }
 
     /**
-     * Carries out a release, and gives the number of its ids that it applied to.
+     * Applies a release, and returns the number of ids that it affected.
      *
      * @param forced events of the stream that become pending if they aren't
      */
@@ -348,7 +367,8 @@ final class Verbs {
                 released.add(id);
             }
         }
-        // Where a hopeless event can't die, it waits for a claim. Takes would give it again and again.
+        // Without max_deliveries, a hopeless event can't become dead. It waits for a claim, because takes would deliver
+        // it for ever.
         giveBack(
                 released.stream()
                         .distinct()
@@ -382,8 +402,8 @@ final class Verbs {
         String reason = settle.reason().isEmpty() ? "rejected" : settle.reason();
         switch (settle.verb()) {
             case ACK -> {
-                // Also ignored ids are stored. That fails if this state is outdated, and a newer owner has given them
-                // out.
+                // Store the ignored ids too. That write fails if this state is outdated, and a newer owner may have
+                // delivered them.
                 forget(ids);
                 count(0, found.size(), 0, 0);
             }
@@ -406,7 +426,7 @@ final class Verbs {
         }
     }
 
-    /** Ends the wait of a scheduled event, which still needs a place in {@code max_pending}. */
+    /** Makes a scheduled event's due time now. The event still needs room in {@code max_pending}. */
     void bringForward(Kept kept) {
         change(group.hold(
                 kept, kept.mark, Math.min(kept.dueMs, ledger.ports.clock().wallMs())));
@@ -435,13 +455,16 @@ final class Verbs {
                 found.size() + (settle.rest().leaves() ? rest.size() : 0), ignored, group.dead.size() - deadBefore);
     }
 
-    /** In an ordered group, later events follow. */
+    /** Makes events due without counting their delivery. In an ordered group, later held events become due too. */
     private void giveBackUntried(Set<Kept> events) {
         events.forEach(kept -> mark(kept, kept.mark.untried()));
         heldAfter(events).forEach(kept -> mark(kept, kept.mark.due()));
     }
 
-    /** In an ordered group, later events go back too, and their delivery doesn't count either. */
+    /**
+     * Schedules events for later. In an ordered group, later held events become due again, and their delivery doesn't
+     * count either.
+     */
     private void postpone(Set<Kept> events, long delayMs) {
         long dueMs = ledger.ports.clock().wallMs() + delayMs;
         events.forEach(kept -> change(group.hold(kept, kept.mark.postponed(), dueMs)));
@@ -453,7 +476,10 @@ final class Verbs {
         heldAfter(events).forEach(kept -> mark(kept, kept.mark.untried()));
     }
 
-    /** The held events that must follow these; none unless the group is ordered. */
+    /**
+     * Returns the held events after the first of these, which an ordered group must deliver again; none in other
+     * groups.
+     */
     private List<Kept> heldAfter(Set<Kept> events) {
         if (!group.settings.ordered()) {
             return List.of();
@@ -468,7 +494,7 @@ final class Verbs {
                 && Objects.requireNonNull(settle.ids()).stream().anyMatch(id -> target(settle, id) != null);
     }
 
-    /** Notes a failure, unless pending events have used up their memory. Gives the event as it is then. */
+    /** Records the reason of a failure, unless pending events have used up their memory. Returns the updated event. */
     private Kept failed(Kept kept, String why) {
         if (!why.isEmpty() && !why.equals(kept.mark.failure()) && ledger.ports.kept() < GroupLimits.PROCESS_KEPT_MAX) {
             mark(kept, kept.mark.failed(why));
@@ -476,7 +502,7 @@ final class Verbs {
         return Objects.requireNonNull(group.pending.get(kept.id));
     }
 
-    /** The event with that id if the verb applies to it; else null. */
+    /** Returns the event with that id if the verb applies to it; otherwise null. */
     private @Nullable Kept target(Settle settle, Position id) {
         Kept kept = group.pending.get(id);
         return switch (settle.verb()) {

@@ -19,10 +19,13 @@ import java.util.Objects;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
-/** Tells the state of one group. One event loop. */
+/**
+ * Reports the state of one group: its status, its pending events, and its warnings for the health check. One event
+ * loop.
+ */
 final class Views {
 
-    /** Shortest time between two looks of {@link #watch}. */
+    /** Shortest time between two checks of {@link #watch}. */
     private static final long WATCH_MS = 1_000;
 
     /** Longest wait for a key in metrics and overviews. */
@@ -40,7 +43,11 @@ final class Views {
         ages = new Ages(ledger, group);
     }
 
-    /** @param looked the position up to which there is nothing to give */
+    /**
+     * Builds the group's status.
+     *
+     * @param looked the position up to which there is nothing to deliver
+     */
     Future<GroupInfo> info(Position looked, boolean withConsumers) {
         return ahead(looked, false)
                 .compose(ahead -> info(ahead, withConsumers, false))
@@ -48,14 +55,14 @@ final class Views {
     }
 
     /**
-     * The stream after a group's position.
+     * The first event after a group's position.
      *
      * @param next null if the stream can't be read
      * @param idleOrdinal see {@link Reads.Glance#lastOrdinal}
      */
     record Ahead(Pages.@Nullable First next, long idleOrdinal) {}
 
-    /** @param quiet true to leave an idle stream idle */
+    /** Reads the first event after a position. Never fails. */
     Future<Ahead> ahead(Position looked, boolean quiet) {
         Source source = ledger.source;
         return (quiet ? source.glance(looked) : source.above(looked).map(scan -> new Reads.Glance(scan, -1)))
@@ -69,7 +76,7 @@ final class Views {
         return ahead.next == null || Objects.equals(ahead.next.id(), ledger.source.finish()) ? null : ahead.next.id();
     }
 
-    /** Keeps the health check up to date while takes come and nobody looks at the group. */
+    /** Updates the group's warning in the health check, while takes come but no client asks for the status. */
     void watch(Position looked) {
         if ((warns || Blockage.isPossible(group)) && ledger.ports.nowMs() >= nextWatchMs) {
             nextWatchMs = Long.MAX_VALUE;
@@ -80,7 +87,10 @@ final class Views {
         }
     }
 
-    /** Health and the log name no key. {@link Takes} warns of a group that is full. */
+    /**
+     * Sets or clears the warning about waiting events. It quotes no key, because it goes to health and log. {@link
+     * Takes} warns of a full group.
+     */
     private void updateHealth(@Nullable Position next) {
         if (ledger.has(group)) {
             warn(Blockage.join(
@@ -105,7 +115,7 @@ final class Views {
         return "the waiting jobs of " + ledger.id(group);
     }
 
-    /** Reads what only events can tell, and then looks at the group. */
+    /** Reads the due times and keys that the status needs, and then builds the status. */
     Future<GroupInfo> info(Ahead ahead, boolean withConsumers, boolean quiet) {
         Position next = nextId(ahead);
         KeyQueues.Backlog queue = Blockage.blockingQueue(group);

@@ -13,14 +13,19 @@ import java.util.NavigableMap;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
-/** A cache of the events that wait for their key. Without it, {@link Fetch} would begin a read for nearly each of them. One event loop. */
+/**
+ * A cache of the events that wait for their key, or that a search has just found due. Without it, {@link Fetch} would
+ * start a read for nearly each of them. One event loop.
+ */
 final class WaitingCopies {
     private static final long GROUP_BYTES_MAX = 4 << 20;
 
-    /** No copies are made while the process has read so much ahead, or a quarter of its budget. */
+    /**
+     * No copies are made while the read-ahead of all groups exceeds this size, or a quarter of the memory for clients.
+     */
     private static final long PROCESS_BYTES_MAX = 64 << 20;
 
-    /** Heap of an event's entry here, roughly. */
+    /** Estimated heap of one entry of the cache. */
     private static final int ENTRY_BYTES = 96;
 
     private final Group group;
@@ -32,7 +37,10 @@ final class WaitingCopies {
     private final NavigableMap<Position, Slice> copies = new TreeMap<>();
     private long bytes;
 
-    /** Bytes of JSON of the copies, and of the removed ones that may still share a chunk with them. */
+    /**
+     * Bytes of JSON of the copies. {@link #removedBytes} counts removed copies, which may still share a chunk with
+     * them.
+     */
     private long liveBytes;
 
     private long removedBytes;
@@ -53,7 +61,7 @@ final class WaitingCopies {
         return event == null ? copies.get(id) : event;
     }
 
-    /** Gives the event, or null if it isn't here. */
+    /** Removes and returns an event; null if it isn't cached. */
     @CanIgnoreReturnValue
     @Nullable
     Slice remove(Position id) {
@@ -66,10 +74,12 @@ final class WaitingCopies {
         return copy;
     }
 
-    /** Copies new events out of their pages as far as there is room, and lets go of the pages. Gives the heap of all copies. */
+    /**
+     * Copies new events out of their pages if there is room, and releases the pages. Returns the heap of all copies.
+     */
     long detach() {
         if (group.keys != null && copies.size() > 2 * group.keys.waiting()) {
-            // A claim or an acknowledgement has ended the wait of most.
+            // Most copies are of events that no longer wait, because of a claim or an acknowledgement. Drop those.
             List.copyOf(copies.keySet()).stream().filter(id -> !isWaiting(id)).forEach(this::remove);
         }
         if (removedBytes > liveBytes) {

@@ -6,7 +6,10 @@ import dev.tidemark.group.Tally;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** A change to a group, as the journal has it. Each tells a result, so a replay needs no events and takes no decisions. */
+/**
+ * A change to a group, as the journal stores it. Each change holds a result, so a replay needs no events and makes no
+ * decisions.
+ */
 public sealed interface Change {
 
     /** Creates the group, or replaces its settings. */
@@ -15,15 +18,16 @@ public sealed interface Change {
     record Drop() implements Change {}
 
     /**
-     * Sets the position.
+     * Sets the group's position.
      *
-     * @param from the position before, by which a replay notices lost records; null for the first one of a group or a snapshot
-     * @param ordinal that of the last event at or below the position; -1 if it isn't known
-     * @param reset true until a take has told that the adopted key was written anew
+     * @param from the previous position, by which a replay notices lost records; null for the first position of a group
+     *     or a snapshot
+     * @param ordinal the ordinal of the last event at or below the position; -1 if it isn't known
+     * @param reset true until a take has reported that the adopted key was recreated
      */
     record Place(@Nullable Position from, Position position, long ordinal, boolean reset) implements Change {}
 
-    /** Replaces the gaps that the group is within. */
+    /** Replaces the list of gaps that the group's position lies inside. */
     record Know(List<KnownGap> gaps) implements Change {}
 
     record Count(Tally tally) implements Change {}
@@ -31,8 +35,10 @@ public sealed interface Change {
     /**
      * Makes events pending or dead, whatever they were before.
      *
-     * @param keys one for each id in a group with {@code order_key}, else none. Every hold repeats them, because earlier records may be lost
-     * @param times the due time of each id, Unix milliseconds; none if the events were never scheduled. Repeated like the keys
+     * @param keys one for each id in a group with {@code order_key}; otherwise none. Every hold repeats them, because
+     *     earlier records may be lost
+     * @param times the due time of each id, Unix milliseconds; none if the events were never scheduled. Repeated like
+     *     the keys
      */
     record Hold(Mark mark, List<Position> ids, List<Long> keys, List<Long> times) implements Change {
         public Hold(Mark mark, List<Position> ids, List<Long> keys) {

@@ -16,16 +16,22 @@ import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Writes the changes of a stream's groups, and snapshots of them. One append is under way at a time, and names the end that it expects. So
- * changes that come meanwhile share the next force, and a writer with an outdated state stores nothing. After a failure the journal is of
- * no more use. One event loop.
+ * Writes the changes of a stream's groups, and snapshots of their state. One append runs at a time, so changes that
+ * come meanwhile share the next append and its fsync. Each append names the end that it expects, so a writer with an
+ * outdated state stores nothing. After a failure, this object refuses all writes. One event loop.
  */
 public final class Journal {
 
-    /** A snapshot is due when later records exceed both this and four times its size. A load reads no more than that. */
+    /**
+     * A snapshot is due when the records after the last one exceed both this size and four times that snapshot's size.
+     * This bounds what a load reads.
+     */
     private static final long RECORD_BYTES_MIN = 64 << 10;
 
-    /** Files are hourly, and only those before a snapshot can go. */
+    /**
+     * Age at which the next write adds a snapshot. The journal's files are hourly, and only those before a snapshot can
+     * be pruned.
+     */
     private static final long SNAPSHOT_MS = 3_600_000;
 
     private static final int APPEND_BYTES = 512 << 10;
@@ -38,7 +44,12 @@ public final class Journal {
      */
     public record Snapshot(Position first, Position last, JournalRecord.Part part, long bytes) {}
 
-    /** @param round number of the round whose records must be stored */
+    /**
+     * A caller that waits until its changes are stored.
+     *
+     * @param round number of the round with these changes; a round writes all changes that were collected before it
+     *     began
+     */
     private record Waiter(long round, Promise<Void> stored) {}
 
     private final JournalLog log;
@@ -49,7 +60,7 @@ public final class Journal {
 
     private final RecordPacker fresh = new RecordPacker();
 
-    /** The records of the round under way that aren't sent yet. */
+    /** The records of the current round that aren't sent yet. */
     private final Deque<JournalRecord> unsent = new ArrayDeque<>();
 
     private final Deque<Waiter> waiters = new ArrayDeque<>();
@@ -64,12 +75,17 @@ public final class Journal {
     private Position partsFrom = Position.ZERO;
     private long partsBytes;
 
-    /** The snapshot whose predecessor becomes the journal's start once archive and tier have both. */
+    /**
+     * The snapshot that pruning waits for. Once archive and tier have it, the records before the previous snapshot are
+     * pruned.
+     */
     private @Nullable Snapshot awaited;
 
     /**
-     * @param state adds the changes that build the present state
-     * @param failed told once if an append fails
+     * Continues a loaded journal.
+     *
+     * @param state adds the changes that rebuild the current state, for a snapshot
+     * @param failed called once if an append fails
      */
     public Journal(
             JournalLog log,
@@ -97,13 +113,13 @@ public final class Journal {
         }
     }
 
-    /** Stores a change that the state has already. */
+    /** Queues a change that was already applied in memory. */
     public void add(String group, Change change) {
         fresh.add(group, change);
         writeSoon();
     }
 
-    /** Stores the whole state. */
+    /** Queues a snapshot of the whole state. */
     public void snapshot() {
         snapshotWanted = true;
         writeSoon();
@@ -119,12 +135,12 @@ public final class Journal {
         return stored.future();
     }
 
-    /** Completes when all changes so far would outlive a loss of Redis. */
+    /** Completes when all changes so far would survive a loss of Redis. */
     public Future<Void> archived() {
         return stored().compose(done -> log.archive(end));
     }
 
-    /** Stores nothing more, and fails all who wait. */
+    /** Stops writing, and fails all waiting callers. */
     public void close(Problem why) {
         if (failure == null) {
             failure = why;
@@ -161,7 +177,10 @@ public final class Journal {
         log.append(texts, end).onComplete(ids -> appended(records, texts, ids), this::refused);
     }
 
-    /** The first snapshot, and one that was asked for, take the place of the round's changes, which build on no stored state. */
+    /**
+     * Queues the collected changes, and a snapshot if one is due. The first snapshot and a requested one replace the
+     * changes, because no stored state exists that these could build on.
+     */
     private void beginRound() {
         round++;
         List<JournalRecord> changes = fresh.take();

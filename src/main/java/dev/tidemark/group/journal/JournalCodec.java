@@ -35,7 +35,7 @@ import org.jspecify.annotations.Nullable;
  *
  *  position   ms-seq, as in Redis
  *  ids        runs with spaces between them: "1718000000123-4+2" stands for -4, -5 and -6
- *  failure    left out if it is empty and nothing follows. Servers of format 6 pass over it
+ *  failure    left out if it is empty and nothing follows. Servers of format 6 ignore it
  *  keys       only with order_key (format 7): Base64 of 8 bytes for each id. Empty before times without keys
  *  times      only for events that were scheduled (format 10): their due times, written like keys
  * </pre>
@@ -133,7 +133,7 @@ public final class JournalCodec {
         return text.toString();
     }
 
-    /** Null if the bytes are no record. */
+    /** Parses a record; null if the bytes aren't a valid one. */
     public static @Nullable JournalRecord readOrNull(byte[] bytes) {
         try {
             JsonObject json = new JsonObject(Buffer.buffer(bytes));

@@ -19,17 +19,19 @@ import java.util.Objects;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/** Reads a journal backwards to its newest whole snapshot. One event loop. */
+/** Reads a journal backwards to its newest complete snapshot. One event loop. */
 public final class JournalLoad {
 
     private static final int PAGE_EVENTS = 256;
     private static final long PAGE_BYTES = 256 << 10;
 
     /**
+     * The result of a load.
+     *
      * @param end id of the journal's newest event
      * @param snapshot null if the journal is empty, or has lost its beginning
      * @param records the snapshot's parts and all later changes, oldest first
-     * @param bytesSince size of the later ones
+     * @param bytesSince size of the changes after the snapshot
      * @param lacking true if some records after the snapshot may be lost
      */
     public record Found(
@@ -47,7 +49,7 @@ public final class JournalLoad {
     private boolean lacking;
     private boolean damaged;
 
-    /** The last parts of the snapshot that is being read, with the id of the last one and their size. */
+    /** The parts read so far of the current snapshot. The next fields have the id of its last part, and their size. */
     private final Deque<JournalRecord> parts = new ArrayDeque<>();
 
     private Position partsEnd = Position.ZERO;
@@ -61,7 +63,7 @@ public final class JournalLoad {
         this.loop = loop;
     }
 
-    /** Fails as damaged if no snapshot can be read. */
+    /** Loads a journal. Fails as damaged if no snapshot can be read. */
     public static Future<Found> read(JournalLog log, EventLoop loop, long consumerBytesMax) {
         return log.end()
                 .compose(end -> log.newestFirst().compose(scan -> {
@@ -84,7 +86,7 @@ public final class JournalLoad {
             Slice slice = page.events().get(s);
             for (int i = slice.to() - 1; i >= slice.from(); i--) {
                 Position id = slice.chunk().position(i);
-                // A later record makes the first append fail, and is read by the load after that.
+                // Skip records after the expected end. They make the first append fail, and the next load reads them.
                 Journal.Snapshot whole =
                         id.isAfter(end) ? null : add(id, slice.chunk().payload(i));
                 if (whole != null) {
@@ -109,7 +111,7 @@ public final class JournalLoad {
         }
     }
 
-    /** Takes the next older record. Gives the snapshot if that is whole now. */
+    /** Adds the next older record. Returns the snapshot if this record completes one. */
     private Journal.@Nullable Snapshot add(Position id, byte[] payload) {
         JournalRecord record = JournalCodec.readOrNull(payload);
         if (record == null) {
@@ -137,7 +139,10 @@ public final class JournalLoad {
         return part.index() == 0 ? new Journal.Snapshot(id, partsEnd, part, partsBytes) : null;
     }
 
-    /** Forgets the oldest consumers of a journal that has more than this heap can hold. Those with pending events come back with these. */
+    /**
+     * Leaves out the oldest consumers if the journal has more than this heap can hold. A consumer with pending events
+     * is restored with those events.
+     */
     private JournalRecord withFittingConsumers(JournalRecord record) {
         List<Change> kept = new ArrayList<>(record.changes().size());
         for (Change change : record.changes()) {

@@ -15,11 +15,11 @@ public record JournalRecord(
         String group, List<Change> changes, @Nullable Part part) {
 
     /**
-     * The place of a record in a snapshot, which counts only with all its parts.
+     * Identifies a record as one part of a snapshot. A snapshot counts only with all its parts.
      *
      * @param atMs time of the snapshot, Unix milliseconds
-     * @param generation that of the stream whose groups these are
-     * @param previous id of the first part of the snapshot before; zero if there is none
+     * @param generation the generation of the stream whose groups these are
+     * @param previous id of the first part of the previous snapshot; zero if there is none
      */
     public record Part(int index, int count, long atMs, Generation generation, Position previous) {
 

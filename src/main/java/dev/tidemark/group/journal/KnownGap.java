@@ -5,8 +5,8 @@ import dev.tidemark.event.id.Position;
 import java.util.List;
 
 /**
- * A gap that a group is done with, and that reaches above its position because it has events within. Each new read tells the rest of such a
- * gap again.
+ * A gap that a group has already passed, but that ends above its position because events survived inside it. Each new
+ * read reports the rest of such a gap again, so the group remembers it to skip that report.
  */
 public record KnownGap(Position to, Gap.Reason reason, int member) {
 
@@ -14,7 +14,7 @@ public record KnownGap(Position to, Gap.Reason reason, int member) {
         return new KnownGap(gap.to(), gap.reason(), gap.member());
     }
 
-    /** Those of the gaps that reach above a position. */
+    /** Selects the gaps that end above a position. */
     public static List<KnownGap> above(Position position, List<Gap> gaps) {
         return gaps.stream()
                 .filter(gap -> gap.to().isAfter(position))

@@ -4,14 +4,14 @@ import dev.tidemark.group.Release;
 import dev.tidemark.group.State;
 
 /**
- * All that is stored about a pending or dead event. The events of a take share one.
+ * The stored state of a pending or dead event. The events of one take share a mark.
  *
- * @param consumer the one that has got the event last
+ * @param consumer the consumer that received the event last
  * @param givenMs time of that delivery, Unix milliseconds
  * @param dueMs end of a delay, Unix milliseconds; 0 in other states
- * @param ticket that of the take, while the event is held; else 0
- * @param reason why the event is dead; else empty
- * @param failure the last reason that came with a release; empty if none has
+ * @param ticket the take's ticket, while the event is held; otherwise 0
+ * @param reason why the event is dead; otherwise empty
+ * @param failure the last reason that came with a release; empty if there was none
  */
 public record Mark(
         String consumer,
@@ -43,22 +43,25 @@ public record Mark(
         return new Mark(Release.NOBODY, state, deliveries, givenMs, dueMs, ticket, reason, failure);
     }
 
-    /** Due, as if the last delivery hadn't happened. */
+    /** Returns the mark of a due event, as if the last delivery hadn't happened. */
     public Mark untried() {
         return dueWith(Math.max(0, deliveries - 1));
     }
 
-    /** Scheduled, as if the last delivery hadn't happened. It keeps no time of delivery, so that the events of a snapshot share a hold. */
+    /**
+     * Returns the mark of a scheduled event, as if the last delivery hadn't happened. It has no delivery time, so that
+     * a snapshot can store many such events with one mark.
+     */
     public Mark postponed() {
         return new Mark(Release.NOBODY, State.SCHEDULED, Math.max(0, deliveries - 1), 0, 0, 0, "", failure);
     }
 
-    /** The count of the next delivery. A claim may have set the greatest number. */
+    /** The delivery count after the next delivery. It doesn't overflow if a claim has set the maximum. */
     public long nextDelivery() {
         return deliveries == Long.MAX_VALUE ? deliveries : deliveries + 1;
     }
 
-    /** True if the event was given at least so long ago, or is nobody's. */
+    /** True if the event was delivered at least {@code idleMsMin} ago, or has no consumer. */
     public boolean isIdle(long idleMsMin, long wallMs) {
         return idleMsMin <= 0 || wallMs - givenMs >= idleMsMin || consumer.equals(Release.NOBODY);
     }

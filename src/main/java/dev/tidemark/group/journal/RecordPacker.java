@@ -4,7 +4,7 @@ import dev.tidemark.group.GroupLimits;
 import java.util.ArrayList;
 import java.util.List;
 
-/** Collects changes into records of a bounded size. Holds that follow each other with the same mark become one. */
+/** Collects changes into records of a bounded size. Consecutive holds with the same mark are joined. */
 public final class RecordPacker {
 
     private static final int CHANGES_MAX = 400;
@@ -16,7 +16,7 @@ public final class RecordPacker {
         int more = change instanceof Change.Hold hold
                 ? hold.ids().size()
                 : change instanceof Change.Forget forget ? forget.ids().size() : 0;
-        // A position stays in the record with the events that it has passed.
+        // Keep a new position in the same record as the events that it has passed.
         List<Change> changes = open(group, more, change instanceof Change.Place);
         ids += more;
         if (!(change instanceof Change.Hold hold)) {
@@ -55,7 +55,7 @@ public final class RecordPacker {
         return records.isEmpty();
     }
 
-    /** Removes the records so far. */
+    /** Removes and returns the records collected so far. */
     List<JournalRecord> take() {
         List<JournalRecord> taken = List.copyOf(records);
         records.clear();

@@ -20,11 +20,12 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Audits the streams of the process all the time, one after the other. Each beat takes a few of the changed streams first, and then a few
- * of the others in rotation. Streams that aren't open are left alone, because nobody can append to them. An audit doesn't keep a stream
- * from retiring. It reads all unfolded entries from Redis, so a large one is followed by a pause.
+ * Audits a shard's streams continuously, one after the other. Each tick ({@link #beat}) audits a few changed streams,
+ * and then a few of the others in rotation. Streams that aren't open are skipped, because nothing is appended to them.
+ * An audit doesn't keep a stream open. It reads all unfolded entries from Redis, so a large audit is followed by a
+ * pause.
  *
- * <p>Beats belong to one event loop; any thread reads the figures.
+ * <p>The ticks run on one event loop. Any thread may read the results.
  */
 public final class Audits {
     static final int CHANGED_A_BEAT = 8;
@@ -32,10 +33,10 @@ public final class Audits {
     /** Entries that audits read from Redis in a second, on average. Reading an entry costs about as much as appending it. */
     static final int ENTRIES_PER_SECOND = 5_000;
 
-    /** Unused time that may be made up for. Small audits then need no pause between them. */
+    /** Most unused time that audits may save up, so that small ones need no pause between them. */
     private static final long SAVED_NS = 1_000_000_000;
 
-    /** Longest pause, so that health never shows a much older finding. */
+    /** Longest pause, so that the health report never shows a much older result. */
     private static final long PAUSE_NS_MAX = 60_000_000_000L;
 
     private static final long SCAN_NS = 1_000_000_000;
@@ -50,10 +51,10 @@ public final class Audits {
     private final Deque<LiveStream> round = new ArrayDeque<>();
     private boolean beating;
     private long scanAtNs;
-    /** Time at which the entries read so far are paid for. */
+    /** Time at which the rate limit has caught up with the entries read so far. No audit begins earlier. */
     private long paidAtNs;
 
-    /** Mismatches by stream, for streams that have any. Written by the beats, read by any thread. */
+    /** Mismatches by stream, for streams that have any. Written by the ticks, read by any thread. */
     private final Map<StreamId, Long> mismatches = new ConcurrentHashMap<>();
 
     /** The reads that audits need. */
@@ -79,14 +80,14 @@ public final class Audits {
     }
 
     /**
-     * Number of mismatches over all streams: ordinals that are accounted for not at all or more than once, and events whose archive files
-     * are gone. Falls again when the cause is mended or announced.
+     * Number of mismatches over all streams: ordinals that are not accounted for or are counted twice, and events whose
+     * archive files are gone. The number falls again when the cause is repaired or recorded as a loss.
      */
     public long mismatches() {
         return mismatches.values().stream().mapToLong(Long::longValue).sum();
     }
 
-    /** Mismatches by stream, for people; empty if there are none. */
+    /** Describes the mismatches of up to three streams in a text for people; empty if there are none. */
     public String detail() {
         Map<String, Long> named = new TreeMap<>();
         mismatches.forEach((id, count) -> named.merge(id.name().toString(), count, Long::sum));
@@ -96,7 +97,10 @@ public final class Audits {
                 .collect(Collectors.joining(", ", "", named.size() > 3 ? " and more" : ""));
     }
 
-    /** Audits a few streams, and completes when that is done. Called several times a second. Does nothing while another beat runs. */
+    /**
+     * Runs one tick: audits a few streams, and then completes. Called several times a second. Does nothing while
+     * another tick runs.
+     */
     public Future<Void> beat() {
         if (beating || clock.monotonicNs() < paidAtNs) {
             return Future.succeededFuture();
@@ -111,7 +115,7 @@ public final class Audits {
                 .onComplete(ended -> beating = false);
     }
 
-    /** Looks for streams that have changed. Cheap, but not done at every beat. */
+    /** Queues the streams that have changed since their last audit. Runs at most once a second. */
     private void scan() {
         if (clock.monotonicNs() - scanAtNs < 0 || !changed.isEmpty()) {
             return;
@@ -155,7 +159,10 @@ public final class Audits {
         });
     }
 
-    /** Skips the streams that were deleted or have become idle since the scan, which may be many thousands. */
+    /**
+     * Takes the next open stream from a queue. Skips those that were deleted or became idle since the scan, which may
+     * be many thousands.
+     */
     private static @Nullable LiveStream takeOpen(Deque<LiveStream> from) {
         LiveStream stream = from.poll();
         while (stream != null && (stream.isDeleted() || !isOpen(stream))) {
@@ -179,7 +186,7 @@ public final class Audits {
         }
     }
 
-    /** Null if the stream has no archive, as just after its deletion. */
+    /** Returns the stream's current state, or null if it has no archive, as just after its deletion. */
     private @Nullable Seen standing(LiveStream stream) {
         try {
             return new Seen(stream.snapshot().lastOrdinal(), port.watermark(stream));

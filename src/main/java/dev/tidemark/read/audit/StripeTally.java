@@ -13,8 +13,8 @@ import dev.tidemark.stream.StripeSnapshot;
 import java.util.List;
 
 /**
- * Counts the events that one stripe holds above W, and compares the result with the keeper's last ordinal and the archive's count. Later
- * ordinals than the last one acknowledged at the beginning are left to the next audit. Pure.
+ * Counts the events that one stripe holds above W, and compares the result with the keeper's last ordinal and the
+ * archive's count. Ordinals that are acknowledged after the audit's start are left to the next audit. No I/O.
  */
 final class StripeTally {
     private final long appended;
@@ -36,8 +36,9 @@ final class StripeTally {
     private long surplus;
 
     /**
-     * The last ordinal of a known loss in a stripe with a window, where it may lie below archived ones; else 0. Readers get the gap at once,
-     * but the archive counts it only with a later event, which may never come.
+     * The last ordinal of a known loss in a stripe with a window, where lost ordinals may lie below archived ones;
+     * otherwise 0. Readers get the gap at once, but the archive counts the loss only with a later event, which may
+     * never come.
      */
     private final long lostThrough;
 
@@ -55,7 +56,7 @@ final class StripeTally {
         archivedOrdinal = count.lastOrdinal(stripe);
     }
 
-    /** Counts an entry of the live log. A second entry with the same ordinal is one too many. */
+    /** Counts an entry of the live log. A second entry with the same ordinal is a mismatch. */
     void entry(Event event) {
         if (event.ordinal() > appended || !event.id().isAfter(watermark)) {
             return;
@@ -67,7 +68,9 @@ final class StripeTally {
         }
     }
 
-    /** Counts the events in memory. Those that Redis has lost will be folded from there. */
+    /**
+     * Counts the events in memory that the live log lacked. Redis has lost these, but they will be folded from memory.
+     */
     void memory(List<Slice> slices) {
         for (Slice slice : slices) {
             Chunk chunk = slice.chunk();
@@ -80,7 +83,10 @@ final class StripeTally {
         }
     }
 
-    /** Counts ordinals of refused appends, as the keeper or events tell them. Call this after all events were counted. */
+    /**
+     * Counts the ordinals of refused appends, as the keeper or later events list them. Call this after all events were
+     * counted.
+     */
     void refused(List<OrdinalRange> ranges) {
         for (OrdinalRange range : ranges) {
             for (OrdinalRange one : take(range.first(), range.last())) {
@@ -90,8 +96,8 @@ final class StripeTally {
     }
 
     /**
-     * Counts all ordinals that are left as lost. That is right for adopted streams only, whose ordinals tell how many entries of Redis were
-     * missed. Call this last.
+     * Counts all remaining ordinals as lost. Use this only for adopted streams, where a missing ordinal is a Redis
+     * entry that vanished unread. Call this last.
      */
     void missed() {
         for (OrdinalRange one : take(1, appended)) {
@@ -100,7 +106,10 @@ final class StripeTally {
         }
     }
 
-    /** Takes the ordinals of a range that nothing accounts for yet, up to the last acknowledged one. */
+    /**
+     * Marks a range as accounted for, up to the last acknowledged ordinal. Returns the parts that weren't accounted for
+     * before.
+     */
     private List<OrdinalRange> take(long first, long last) {
         long from = windowed ? first : Math.max(first, archivedOrdinal + 1);
         long to = Math.min(last, appended);
@@ -112,7 +121,7 @@ final class StripeTally {
         return taken;
     }
 
-    /** True if the archive certainly accounts for an ordinal. With a window, the ordinal alone doesn't tell that. */
+    /** True if the archive certainly accounts for an ordinal. With a window, the ordinal alone doesn't show that. */
     private boolean isArchived(long ordinal) {
         return !windowed && ordinal <= archivedOrdinal;
     }
@@ -143,7 +152,7 @@ final class StripeTally {
                 Math.abs(rest - pending) + surplus);
     }
 
-    /** How many of the ordinals that nothing accounts for belong to a known loss. */
+    /** Counts how many of the {@code rest} unaccounted ordinals belong to a known loss. */
     private long lostAmong(long rest) {
         if (lostThrough == 0) {
             return 0;
@@ -151,7 +160,7 @@ final class StripeTally {
         return rest - missing(Math.max(lostThrough, archivedOrdinal) + 1, appended);
     }
 
-    /** How many ordinals of a range above W nothing accounts for. */
+    /** Counts the unaccounted ordinals in a range above W. */
     private long missing(long first, long last) {
         return first > last
                 ? 0
@@ -160,7 +169,10 @@ final class StripeTally {
                         .sum();
     }
 
-    /** True if the ordinal that stands for a loss isn't announced yet, because no later event is archived. */
+    /**
+     * True if an ordinal was left free to mark a loss, and the archive hasn't recorded it yet because no later event is
+     * archived.
+     */
     private boolean isPending() {
         boolean isWithin = freeOrdinal > 0 && freeOrdinal <= appended;
         return isWithin && (archivedOrdinal < freeOrdinal || (windowed && afterFreeOrdinal == appended - freeOrdinal));

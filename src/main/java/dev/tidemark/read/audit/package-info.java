@@ -1,4 +1,4 @@
-/** Proof that nothing is lost. */
+/** Checks that nothing is lost: audits count a stream's events, and verifications read its stored data. */
 @NullMarked
 @CheckReturnValue
 package dev.tidemark.read.audit;

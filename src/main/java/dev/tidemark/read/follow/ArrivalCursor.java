@@ -10,24 +10,24 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The place of a follower in the order of arrival, after the end of its merge-read, and the frontier that the subscriber knows of. Owned by
- * a {@link StreamSubscription}; on its subscriber's loop.
+ * Tracks a follower that gets provisional events in the order of arrival: its position after the end of its {@link
+ * MergeRead}, and the frontier that it knows. Owned by a {@link StreamSubscription}, on the subscriber's loop.
  */
 final class ArrivalCursor {
-    /** Null while the subscription doesn't follow in the order of arrival. */
+    /** The follower's position; null while the subscription doesn't follow in the order of arrival. */
     @Nullable
     ReaderPlace now;
 
     private long ordinal;
     private final SealedNotices notices = new SealedNotices();
 
-    /** The place right after the events of a merge-read. */
+    /** Returns the position just after the events that {@code merge} has read. */
     ReaderPlace behind(MergeRead merge, StreamSnapshot snapshot) {
         notices.knows(merge.cursor());
         return merge.place(merge.cursor()).among(snapshot);
     }
 
-    /** Notes that the follower has everything in {@code snapshot}. */
+    /** Records that the follower has everything in {@code snapshot}. */
     void hasAll(StreamSnapshot snapshot) {
         ordinal = snapshot.lastOrdinal();
     }
@@ -37,7 +37,7 @@ final class ArrivalCursor {
         return snapshot.lastOrdinal() - ordinal;
     }
 
-    /** Notes which of the given events were provisional. */
+    /** Records which of these delivered events were provisional. */
     void given(List<Slice> events) {
         notices.given(SealedNotices.highestProvisional(events));
     }

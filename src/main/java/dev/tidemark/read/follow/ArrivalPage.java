@@ -16,18 +16,18 @@ import java.util.List;
 /**
  * The next events for a reader that follows in the order of arrival. Immutable.
  *
- * @param events the events as they are given: with cursors of this place, and marked if they are provisional
- * @param place the reader's place after them, with a floor for each stripe
- * @param more true if the snapshot has more
+ * @param events the events as they are delivered: each with its cursor, and marked if it is provisional
+ * @param place the reader's position after them, with a floor for each stripe
+ * @param more true if the snapshot has more events
  */
 record ArrivalPage(List<Slice> events, ReaderPlace place, boolean more) {
     private static final int SLAB_AT_FIRST = 4 << 10;
 
     /**
-     * The next arrivals; the snapshot must cover them.
+     * Reads the next arrivals from a snapshot, which must have them in memory.
      *
-     * @param place the reader's place, with a floor for each stripe
-     * @param bound events above this position aren't given
+     * @param place the reader's position, with a floor for each stripe
+     * @param bound events above this position are left out
      */
     static ArrivalPage after(
             Generation generation,

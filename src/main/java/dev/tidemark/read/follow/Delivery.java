@@ -12,8 +12,9 @@ import dev.tidemark.read.merge.VisibleEvents;
 import java.util.List;
 
 /**
- * Hands events and gaps to a subscriber in order, and knows how far the subscriber has them. Owned by a {@link StreamSubscription}, on its
- * subscriber's loop. A subscriber may end its subscription within any call, and gets nothing more after that.
+ * Delivers events and gaps to a subscriber in order, and tracks the subscriber's position. Owned by a {@link
+ * StreamSubscription}, on the subscriber's loop. A subscriber may end its subscription within any call, and gets
+ * nothing more after that.
  */
 final class Delivery {
     private final StreamSource source;
@@ -21,7 +22,7 @@ final class Delivery {
     private final Subscriber subscriber;
     private final StreamSubscription owner;
 
-    /** The last position given to the subscriber.  */
+    /** The position up to which everything is delivered. */
     private Position through = Position.ZERO;
 
     Delivery(StreamSource source, SubscribeRequest request, Subscriber subscriber, StreamSubscription owner) {
@@ -31,17 +32,20 @@ final class Delivery {
         this.owner = owner;
     }
 
-    /** The last position given to the subscriber. */
+    /** The position up to which everything is delivered. */
     Position through() {
         return through;
     }
 
-    /** Moves the subscriber's position without giving anything. */
+    /** Moves the subscriber's position without delivering anything. */
     void movedTo(Position position) {
         through = position;
     }
 
-    /** Gives the events and gaps that {@code merge} found, in order. Gaps may lie before, between and after the events. */
+    /**
+     * Delivers the events and gaps that {@code merge} found, in order. Gaps may lie before, between and after the
+     * events.
+     */
     void give(List<Slice> events, List<Gap> gaps, MergeRead merge) {
         VisibleEvents visible = VisibleEvents.of(source, events, gaps, false);
         List<Slice> rest = visible.events();
@@ -67,12 +71,16 @@ final class Delivery {
         }
     }
 
-    /** Gives a gap, when no event within it is left to give. */
+    /** Delivers a gap that contains no undelivered event. */
     void give(Gap gap) {
         give(gap, true);
     }
 
-    /** @param done true if no event at or below the gap's end is left to give; a gap may have events within */
+    /**
+     * Delivers a gap, and ends the subscription if the request asks for that.
+     *
+     * @param done true if all events up to the gap's end are delivered; surviving events may lie inside a gap
+     */
     private void give(Gap gap, boolean done) {
         Position earliest = SeamRead.earliest(source);
         through = done ? Position.max(through, gap.to()) : through;

@@ -17,15 +17,16 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Adds the provisional events of one moment to a read in the live view. A rising read gives them last, in the order of arrival. A falling
- * read gives them first, the highest id first. Each wraps a {@link PagedRead} of the final events.
+ * Reads in the live view, which add the provisional events of one moment to a {@link PagedRead} of the final events. A
+ * rising read returns the provisional events last, in the order of arrival. A falling read returns them first, in
+ * falling id order.
  */
 public final class LiveViewRead {
     private LiveViewRead() {}
 
     /**
-     * A rising read. Covers the stream up to the newest event at its start, however long the reader pauses: first the events that are final
-     * by now, in id order, then the provisional ones.
+     * A rising read. It covers the stream up to the event that was newest at its start, however long the reader pauses.
+     * First come the events that are final by now, in id order, and then the provisional ones.
      */
     public static final class Rising implements PagedRead {
         private final StreamSource source;
@@ -35,12 +36,14 @@ public final class LiveViewRead {
         /** The snapshot that has the provisional events, the same for all their pages; null while final events are read. */
         private @Nullable StreamSnapshot snapshot;
 
-        /** The place among the provisional events; null if the cursor is that of the final events. */
+        /** The position among the provisional events; null while the cursor of the final events applies. */
         private @Nullable ReaderPlace place;
 
         /**
+         * Wraps a read of the final events.
+         *
          * @param merge reads the final events, up to the end of the range that must be covered
-         * @param bound events above this position aren't given
+         * @param bound events above this position are left out
          */
         public Rising(StreamSource source, MergeRead merge, Position bound) {
             this.source = source;
@@ -57,7 +60,7 @@ public final class LiveViewRead {
                     .map(page -> page.end() != MergePage.End.REACHED || merge.isDone() ? page : atFrontier(page));
         }
 
-        /** Goes on after the page that has reached the frontier, while the range has more. */
+        /** Switches to the provisional events, after a page has reached the frontier before the end of the range. */
         private MergePage atFrontier(MergePage page) {
             StreamSnapshot now = source.snapshot();
             if (!now.isOpen() || now.end().isAfter(merge.cursor())) {
@@ -98,7 +101,7 @@ public final class LiveViewRead {
         private final Position frontier;
         private int left;
 
-        /** The position above which everything was given or announced. */
+        /** The position above which all events and gaps were returned. */
         private Position reached;
 
         /**

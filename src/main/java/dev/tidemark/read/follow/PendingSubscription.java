@@ -9,13 +9,16 @@ import java.util.function.Consumer;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
-/** A subscription whose stream isn't known at once, because it is missing or its expiry is being decided. On the subscriber's loop. */
+/**
+ * A placeholder for a subscription whose stream isn't available at once, because the stream is missing or its expiry is
+ * being decided. It forwards calls once the real subscription exists. Runs on the subscriber's loop.
+ */
 public final class PendingSubscription implements Subscription {
     private @Nullable Subscription begun;
     private boolean paused;
     private boolean closed;
 
-    /** @param subscribe throws a {@link Problem} if there is no stream */
+    /** Starts the real subscription, unless this one was closed meanwhile. */
     public void begin(Subscriber subscriber, Supplier<Subscription> subscribe) {
         if (closed) {
             return;

@@ -21,8 +21,8 @@ import org.jspecify.annotations.Nullable;
  */
 final class StreamFeed implements Rounds.Work<StreamSubscription> {
     /**
-     * Number of positions whose events are kept during a round. Followers that were slow for a moment stand at other positions than the
-     * rest.
+     * Number of positions whose events are cached during a round. One isn't enough, because followers that were slow
+     * for a moment are at other positions than the rest.
      */
     private static final int BATCHES_MAX = 4;
 
@@ -32,7 +32,7 @@ final class StreamFeed implements Rounds.Work<StreamSubscription> {
     private final Rounds<StreamSubscription> rounds;
     private @Nullable Runnable unfollow;
     private StreamSnapshot snapshot = StreamSnapshot.COLD;
-    /** The events of this round for the last positions that were asked for, the newest first. */
+    /** The cached events of this round, for the most recently requested positions, newest first. */
     private final Deque<Batch> batches = new ArrayDeque<>();
 
     private @Nullable ArrivedBatch arrivedBatch;
@@ -40,7 +40,7 @@ final class StreamFeed implements Rounds.Work<StreamSubscription> {
     /** Events after a position in a snapshot. */
     private record Batch(StreamSnapshot snapshot, Position after, List<Slice> events) {}
 
-    /** Arrivals after a place in a snapshot. */
+    /** Arrivals after a reader's position in a snapshot. */
     private record ArrivedBatch(StreamSnapshot snapshot, ReaderPlace place, ArrivalPage arrived) {}
 
     StreamFeed(LiveStream stream, EventLoop loop, Clock clock, ReadPace pace) {
@@ -61,7 +61,7 @@ final class StreamFeed implements Rounds.Work<StreamSubscription> {
         }
     }
 
-    /** @return true if nobody is left, so that the feed isn't used any more */
+    /** Records that a member has left. Returns true if none remains, which ends the use of this feed. */
     boolean leave() {
         if (!rounds.leave()) {
             return false;
@@ -72,7 +72,7 @@ final class StreamFeed implements Rounds.Work<StreamSubscription> {
         return true;
     }
 
-    /** Asks for a round, because there may be more events or other news. Any thread. */
+    /** Requests a round, because the stream may have new events or another change. Any thread. */
     void request() {
         rounds.request();
     }
@@ -87,7 +87,7 @@ final class StreamFeed implements Rounds.Work<StreamSubscription> {
         member.advance(snapshot);
     }
 
-    /** Drops everything that the keeper may want to release. */
+    /** Drops the references to events, so that the keeper can free their memory. */
     @Override
     public void end() {
         snapshot = StreamSnapshot.COLD;
@@ -100,7 +100,10 @@ final class StreamFeed implements Rounds.Work<StreamSubscription> {
         return member.isClosed();
     }
 
-    /** The events after a position in a snapshot, at most one batch. All callers that ask the same get the same list. */
+    /**
+     * Returns at most one batch of the events after a position in a snapshot. Callers with the same arguments share one
+     * list.
+     */
     List<Slice> eventsAfter(StreamSnapshot from, Position after) {
         for (Batch known : batches) {
             if (known.snapshot == from && known.after.equals(after)) {
@@ -129,7 +132,7 @@ final class StreamFeed implements Rounds.Work<StreamSubscription> {
         return arrived;
     }
 
-    /** Ends all subscriptions, because the server stops. Each subscriber is told where to resume. */
+    /** Ends all subscriptions, because the server stops. Each subscriber gets the cursor to resume from. */
     void stop() {
         Problem stopping = new Problem(Problem.Kind.UNAVAILABLE, "the server is stopping; reconnect with the cursor");
         for (StreamSubscription member : rounds.members()) {

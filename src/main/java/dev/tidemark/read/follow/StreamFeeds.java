@@ -9,7 +9,10 @@ import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicLong;
 
-/** All feeds: one for each stream and event loop with subscriptions. An entry is changed only on its own loop. */
+/**
+ * Holds a shard's feeds: one {@link StreamFeed} for each stream and event loop with subscriptions. An entry is changed
+ * only on its own loop.
+ */
 public final class StreamFeeds {
     private final Map<Key, StreamFeed> feeds = new ConcurrentHashMap<>();
     private final AtomicLong subscriptions = new AtomicLong();
@@ -18,7 +21,10 @@ public final class StreamFeeds {
     private final ReadPace pace;
 
     private record Key(EventLoop loop, StreamId stream) {
-        /** A loop's hash differs from run to run, and would decide the order of {@link #stop} in a simulation. */
+        /**
+         * Leaves out the loop, whose hash differs between runs and would change the order of {@link #stop} in a
+         * simulation.
+         */
         @Override
         public int hashCode() {
             return stream.hashCode();
@@ -55,12 +61,12 @@ public final class StreamFeeds {
         return subscriptions.get();
     }
 
-    /** Changes the number of subscriptions that are given history. Any thread. */
+    /** Adds to the number of subscriptions that are reading history. Any thread. */
     public void behind(int more) {
         behind.addAndGet(more);
     }
 
-    /** Number of subscriptions that are given history, from their start or because they fell behind. Any thread. */
+    /** Number of subscriptions that are reading history, since their start or because they fell behind. Any thread. */
     public long behind() {
         return behind.get();
     }

@@ -29,9 +29,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Takes one subscriber through a stream: first through its history, then along the tail as that grows. A {@link MergeRead} is the cursor
- * for both; only events that are given as they arrive have an {@link ArrivalCursor}. No page waits for the subscriber: events are
- * read when they can be written.
+ * Takes one subscriber through a stream: first through its history, then along the tail as that grows. A {@link
+ * MergeRead} is the cursor for both; only events that are delivered as they arrive have an {@link ArrivalCursor}.
+ * Events are read only when they can be written, so no page waits in memory.
  *
  * <pre>
  *  RESOLVING ──start found, hello──> CATCHING_UP ──at the tail, caughtUp──> FOLLOWING
@@ -72,7 +72,9 @@ public final class StreamSubscription implements Subscription {
     private boolean reading;
     private boolean skipping;
 
-    /** True from the end of the history until the subscriber has the provisional events too, and is told so. */
+    /**
+     * True from the end of the history until the subscriber has the provisional events too, and gets {@code caughtUp}.
+     */
     private boolean caughtUpIsDue;
 
     private boolean waiting;
@@ -109,7 +111,7 @@ public final class StreamSubscription implements Subscription {
         return state == State.CLOSED;
     }
 
-    /** Does the next step that the state allows. */
+    /** Runs the next step of the current state. */
     private void run() {
         guarded(() -> {
             switch (state) {
@@ -135,7 +137,7 @@ public final class StreamSubscription implements Subscription {
 
     // ---- RESOLVING
 
-    /** Begins. Called once, on the loop. */
+    /** Starts the subscription. Called once, on the loop. */
     public void start() {
         run();
     }
@@ -199,7 +201,7 @@ public final class StreamSubscription implements Subscription {
         if (next.failed()) {
             retryOrEnd(ReadProblems.ofSubscription(next.cause()));
         } else if (paused || !isInTime) {
-            // A pause may last for ever, so the page is read again afterwards.
+            // Discard the page and read it again later, because a pause may last for ever and must hold no memory.
             merge = new MergeRead(source, merge.place(delivery.through()), false, Position.MAX);
             run();
         } else {
@@ -259,7 +261,9 @@ public final class StreamSubscription implements Subscription {
 
     // ---- FOLLOWING
 
-    /** Goes on after news of the stream: more events, its deletion, or a live log that has come or gone. */
+    /**
+     * Reacts to a change of the stream: new events, its deletion, or a live log that became reachable or unreachable.
+     */
     void advance(StreamSnapshot snapshot) {
         guarded(() -> {
             if (isClosed()) {
@@ -310,12 +314,12 @@ public final class StreamSubscription implements Subscription {
         }
     }
 
-    /** True if events are given before their places are final. */
+    /** True if events are delivered before their order is final. */
     private boolean givesOnArrival(StreamSnapshot snapshot) {
         return !snapshot.arrivesInOrder() && request.view() == View.LIVE;
     }
 
-    /** Gives events above the frontier as they arrive, because the merge-read ends at the frontier. */
+    /** Delivers events above the frontier as they arrive, because the merge-read ends at the frontier. */
     private void followArrivals(StreamSnapshot snapshot) {
         if (paused) {
             return;
@@ -407,7 +411,7 @@ public final class StreamSubscription implements Subscription {
 
     // ---- all states
 
-    /** Ends the subscription with a problem, and tells the subscriber. */
+    /** Ends the subscription, and reports the error to the subscriber. */
     void end(Problem problem) {
         if (!isClosed()) {
             close();

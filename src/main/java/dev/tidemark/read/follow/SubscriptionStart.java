@@ -21,12 +21,12 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The start of a subscription.
+ * The starting point of a subscription.
  *
- * @param place the place of the reader; the events begin after that
- * @param fromEarliest true to begin at the earliest event; the place is at zero then
- * @param first the events to give before all others
- * @param gap the gap to announce before these events; null if there is none
+ * @param place the reader's position; the subscription continues after it
+ * @param fromEarliest true to begin at the earliest event; the position is then zero
+ * @param first the events to deliver before all others
+ * @param gap the gap to report before these events; null if there is none
  */
 public record SubscriptionStart(
         ReaderPlace place,
@@ -45,8 +45,9 @@ public record SubscriptionStart(
     }
 
     /**
-     * Finds the start. If the live log is away, a subscription can still begin at a position that the archive or the subscriber knows. The
-     * tail isn't known then, so {@code latest} and {@code tail} fail with unavailable.
+     * Finds the starting point for a request. If the live log is unreachable, a subscription can still begin at the
+     * earliest event or at a cursor. The tail is unknown then, so {@code latest} and {@code tail} fail with
+     * unavailable.
      */
     public static Future<SubscriptionStart> find(StreamSource source, SubscribeRequest request, ReadPace pace) {
         return source.open().compose(opened -> {
@@ -75,8 +76,8 @@ public record SubscriptionStart(
     }
 
     /**
-     * Begins with the newest N events, provisional ones included, and goes on from there. One snapshot decides both, so nothing is missing
-     * or repeated.
+     * Finds the start for the newest N events, provisional ones included. One snapshot decides these events and the
+     * position to continue from, so nothing is missing or repeated.
      */
     private static Future<SubscriptionStart> tail(
             StreamSource source, StreamSnapshot snapshot, SubscribeRequest request, ReadPace pace) {
@@ -93,10 +94,10 @@ public record SubscriptionStart(
     }
 
     /**
-     * Begins with the newest final events. If there are fewer than wanted and some are missing, begins at the earliest event, so that the
-     * subscriber is told of the gap. Fails if a part that must be read is away.
+     * Finds the start for the newest final events. If there are fewer than wanted and some are missing, the start is
+     * the earliest event, so that the subscriber gets the gap. Fails if a needed source is unreachable.
      *
-     * @param oldest the oldest of these events that is known already, or a position above all
+     * @param oldest the oldest event found so far, or a position above all events
      */
     private static Future<SubscriptionStart> newest(
             StreamSource source, ReverseRead read, Position oldest, int wanted, ReadPace pace) {

@@ -1,4 +1,4 @@
-/** Subscriptions, and the live view. */
+/** Subscriptions, and the provisional events of the live view. Begin with {@code StreamSubscription}. */
 @NullMarked
 @CheckReturnValue
 package dev.tidemark.read.follow;

@@ -17,7 +17,10 @@ import java.util.List;
 public final class EventRead {
     private EventRead() {}
 
-    /** Reads the event. Fails with not found if there never was one, as far as known, and with expired or damaged if the event is gone. */
+    /**
+     * Reads the event. Fails with not found if no such event is known to have existed, and with expired or damaged if
+     * the event is gone.
+     */
     public static Future<Event> read(StreamSource source, Position id) {
         if (source.isDeleted()) {
             return Future.failedFuture(source.deleted());

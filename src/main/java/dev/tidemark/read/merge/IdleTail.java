@@ -13,7 +13,10 @@ import java.util.Optional;
 public final class IdleTail {
     private IdleTail() {}
 
-    /** Empty if the archive lacks something. Only an opening tells what that means. */
+    /**
+     * Reads the tail. The result is empty if the archive lacks events; the caller must then open the stream to find out
+     * why.
+     */
     public static Future<Optional<TailAnswer>> read(StreamSource source, int n, long bytesMax) {
         Position last = source.archive().watermark();
         List<Slice> kept = Slice.after(
@@ -22,7 +25,7 @@ public final class IdleTail {
             source.gave(ReadFigures.Place.MEMORY, Math.min(n, Slice.count(kept)));
             return Future.succeededFuture(answer(source, kept, n, true, bytesMax));
         }
-        // Also a tail of nothing must find out whether the newest event is there.
+        // Read at least one event even if n is 0, to verify that the newest event exists.
         ReverseRead read = new ReverseRead(source, last.next(), Position.ZERO, true);
         return TailRead.further(source, read, List.of(), Math.max(1, n), bytesMax, true)
                 .map(deep -> {
@@ -47,7 +50,7 @@ public final class IdleTail {
         return !events.isEmpty() && events.get(events.size() - 1).last().equals(last);
     }
 
-    /** True if these are as many as wanted, or all that retention has left. */
+    /** True if {@code events} has at least {@code n} events, or all that retention has left. */
     private static boolean isEnough(StreamSource source, List<Slice> events, int n) {
         return Slice.count(events) >= n
                 || (events.get(0).first().equals(source.earliestArchived()) && !source.mayLackSome());

@@ -4,7 +4,10 @@ import dev.tidemark.event.id.Position;
 import dev.tidemark.stream.StreamSnapshot;
 import io.vertx.core.Future;
 
-/** Counts the final events of a stream: those in the archive by its figures, those above by memory, or one by one if memory lacks some. */
+/**
+ * Counts the final events of a stream. The archive knows its own count. Events above W are counted in memory, or read
+ * page by page if memory lacks some.
+ */
 public final class LengthRead {
     private static final int PAGE_EVENTS = 8_192;
     private static final int PAGE_BYTES = 1 << 20;

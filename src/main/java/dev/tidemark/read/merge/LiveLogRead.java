@@ -19,29 +19,35 @@ import java.util.Arrays;
 import java.util.List;
 
 /**
- * Reads events above W that have left memory, from the live logs of all stripes, page by page in id order. Only trims may remove events
- * from a live log, and never above W. So the ordinals of a stripe must continue without a hole up to those in memory, and a missing ordinal
- * is a lost event. Used by one reader.
+ * Reads events above W that have left memory, from the live logs of all stripes, page by page in id order. Only trims
+ * may remove events from a live log, and never above W. So a stripe's ordinals must continue without a hole up to those
+ * in memory, and a missing ordinal is a lost event. Each instance serves one reader.
  */
 final class LiveLogRead {
     private static final long UNKNOWN = -1;
-    /** Most entries that the first call to the live log asks for, and any later one. */
+    /** Most entries that one call to the live log asks for: at first, and after the number has grown. */
     private static final int PAGE_FIRST = 16;
 
     private static final int PAGE_MAX = 128;
 
-    /** Size that events are taken to have until the first ones have come. */
+    /** Assumed size of an event, until the first events have been read. */
     static final int EVENT_BYTES_GUESSED = 128 << 10;
 
     private final StreamSource source;
-    /** Ordinal of the newest event at or below {@link #at}, by stripe; {@link #UNKNOWN} if nobody has looked. */
+    /** Ordinal of the newest event at or below {@link #at}, by stripe; {@link #UNKNOWN} until it is looked up. */
     private long[] ordinals = {};
-    /** True if that event lies at {@link #at} itself, by stripe. Otherwise some of the events missing behind it may lie below. */
+    /**
+     * True, by stripe, if an event lies exactly at {@link #at}. Otherwise some of the next missing ordinals may belong
+     * to events below that position, so their number can't be reported.
+     */
     private boolean[] endsThere = {};
 
     private Position at = Position.ZERO;
 
-    /** A call can't be bounded by bytes, so the number of entries follows the size of the last events. */
+    /**
+     * Most entries of the next call. A call can't be limited by bytes, so its count also depends on the size of the
+     * last events.
+     */
     private int countMax = PAGE_FIRST;
 
     private long eventBytes = EVENT_BYTES_GUESSED;
@@ -51,10 +57,10 @@ final class LiveLogRead {
     }
 
     /**
-     * A page.
+     * A page of events from all stripes.
      *
      * @param gaps the missing events of this page
-     * @param through position up to which everything is given or announced
+     * @param through position up to which everything is returned or reported as a gap
      */
     record Page(List<Slice> events, List<Gap> gaps, Position through) {}
 
@@ -64,7 +70,11 @@ final class LiveLogRead {
      * @param throughOrdinal ordinal of the newest event at or below {@code through}; {@link #UNKNOWN} if the events are from memory
      */
     private record Part(List<Slice> events, List<Gap> gaps, Position through, long throughOrdinal) {
-        /** @param before ordinal before these events */
+        /**
+         * Returns the ordinal of the newest event at or below a position.
+         *
+         * @param before the ordinal before this part's events
+         */
         long ordinalAt(Position position, long before) {
             if (throughOrdinal == UNKNOWN || !position.isBefore(through)) {
                 return throughOrdinal;
@@ -78,7 +88,7 @@ final class LiveLogRead {
     }
 
     /**
-     * The next page. Fails with a {@link dev.tidemark.livelog.LiveLogException} if the live log is away.
+     * Reads the next page. Fails with a {@link dev.tidemark.livelog.LiveLogException} if the live log is unreachable.
      *
      * @param after exclusive, not below W; the memory of some stripe begins above this position
      * @param end inclusive
@@ -238,12 +248,15 @@ final class LiveLogRead {
         return gaps;
     }
 
-    /** Ordinals of refused appends, which aren't missing events. The keeper knows some, and later events carry others. */
+    /**
+     * Collects the ordinals of refused appends, which aren't missing events. The keeper knows some, and later events
+     * carry the others.
+     */
     private OrdinalSet refused(int stripe, StripeSnapshot memory, LiveLogPage page) {
         OrdinalSet refused = OrdinalSet.of(source.stream().voided(stripe));
         long free = memory.losses().freeOrdinal();
         if (free > 0) {
-            // This ordinal stands for a loss that the snapshot lists.
+            // This ordinal was left free to mark a loss, which the snapshot reports separately.
             refused.add(free);
         }
         for (Event event : page.events()) {

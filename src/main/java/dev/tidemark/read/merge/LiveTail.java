@@ -14,13 +14,14 @@ import java.util.List;
 import java.util.function.Function;
 
 /**
- * Takes the folded part of a short tail from the live log. A young stream's newest events lie in as many blocks of the shared queue, while
- * Redis has them side by side. Any thread.
+ * Reads the already folded events of a short tail from the live log, which is cheaper than the archive for a young
+ * stream. In the shared queue, each of these events may lie in another block, while Redis has them side by side. Any
+ * thread.
  */
 public final class LiveTail {
     private static final int EVENTS_MAX = 128;
 
-    /** The archive has the events too, so nobody waits long for Redis. */
+    /** Longest wait for Redis. It is short, because the archive has the events too. */
     private static final long WAIT_MS = 200;
 
     private final Function<LiveStream, FoldStatus> folds;
@@ -31,7 +32,10 @@ public final class LiveTail {
         this.loops = loops;
     }
 
-    /** The newest events at or below the floor of memory. Empty unless the live log has them all, without any doubt. */
+    /**
+     * Reads the newest events at or below the floor of memory. The result is empty unless the live log certainly has
+     * them all.
+     */
     Future<List<Slice>> below(StreamSource source, Position floor, int wanted) {
         LiveStream stream = source.stream();
         StripeSnapshot memory = stream.snapshot(0);
@@ -52,7 +56,7 @@ public final class LiveTail {
         source.need(source.memory().eventsBytes(count, TailRead.PAGE_BYTES));
         Promise<List<Slice>> found = Promise.promise();
         Runnable cancel = loops.loop().schedule(WAIT_MS, () -> found.tryComplete(List.of()));
-        // A read from the end needn't look for a pack that reaches over its bound.
+        // Read from the end if possible, which saves the check for a pack that spans the upper bound.
         source.liveReverse(0, memory.count() == 0 ? Position.MAX : floor.next(), Position.ZERO, count)
                 .onComplete(page -> {
                     cancel.run();

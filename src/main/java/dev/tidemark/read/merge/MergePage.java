@@ -5,21 +5,21 @@ import dev.tidemark.event.id.Gap;
 import java.util.List;
 
 /**
- * A page of a merge-read.
+ * A page of a {@link PagedRead}.
  *
  * @param events in rising order
  * @param gaps in reading order
- * @param end tells whether more pages follow
- * @param complete false if something couldn't be given for now
+ * @param end says if more pages follow
+ * @param complete false if some events can't be read for now
  */
 public record MergePage(List<Slice> events, List<Gap> gaps, End end, boolean complete) {
-    /** Tells whether more pages follow, or why not. */
+    /** Says if more pages follow, or why not. */
     public enum End {
         /** More pages follow. */
         MORE,
         /** The bound or the tail was reached. */
         REACHED,
-        /** The next part is away for now. */
+        /** The source of the next events is unreachable for now. */
         AWAY
     }
 
@@ -27,7 +27,7 @@ public record MergePage(List<Slice> events, List<Gap> gaps, End end, boolean com
         return Slice.count(events);
     }
 
-    /** The same page, as if more pages followed. A page that is given later than read may have new events after it. */
+    /** Returns this page, marked as followed by more. New events may have come since the page was read. */
     public MergePage notTheLast() {
         return new MergePage(events, gaps, End.MORE, complete);
     }

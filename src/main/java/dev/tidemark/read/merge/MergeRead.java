@@ -13,41 +13,44 @@ import io.vertx.core.Future;
 import java.util.List;
 
 /**
- * Reads a stream in order, from older to newer events, over memory, live log and archive. The result has no hole and no repeat, even while
- * appends, folds, trims and releases from memory go on between the steps. Missing events are announced as gaps.
+ * Reads a stream in order, from older to newer events, over memory, live log and archive. The result has no hole and no
+ * repeat, even while appends, folds, trims and evictions from memory go on between the steps. Missing events are
+ * reported as gaps.
  *
- * <p>Each step reads from the place that has the next events now: memory, if that goes back far enough; else the archive, if the position
- * is below W; else the live log.
+ * <p>Each step reads from the source that has the next events now: memory, if it goes back far enough; otherwise the
+ * archive, if the position is below W; otherwise the live log.
  *
- * <p>THE RULE: after each page of the live log, W is read again. If W has passed the start of the page, some of its events may have been
- * trimmed before they were read. So the page is thrown away, and that part is read from the archive.
+ * <p>THE RULE: after each page of the live log, W is read again. If W has passed the start of the page, some of its
+ * events may have been trimmed before they were read. So the page is discarded, and that part is read from the archive.
  *
- * <p>Each place knows what it lacks. Memory has everything above its floor, except for the losses that its snapshot lists. The
- * archive has records of losses. In the live log, missing ordinals show a loss ({@link LiveLogRead}). A loss is told by the page that
- * passes it, and each page tells only the part that it passes. So nobody has to remember what a reader was told.
+ * <p>Each source knows its own losses. Memory has everything above its floor, except for the losses that its snapshot
+ * lists. The archive has records of losses. In the live log, missing ordinals show a loss ({@link LiveLogRead}). Each
+ * page reports only the part of a loss that it passes, so no state is needed about the gaps that a reader has received.
  *
- * <p>A subscription uses this read as its cursor, also while it follows the tail: {@link #follow} then notes the events that were given
- * from memory.
+ * <p>A subscription uses this read as its cursor, also while it follows the tail: {@link #follow} then records the
+ * events that were delivered from memory.
  */
 public final class MergeRead implements PagedRead {
     private final StreamSource source;
     private final Position through;
     private final LiveLogRead liveLog;
     private final ReaderPlace start;
-    /** The position up to which everything is done, with or without events. */
+    /** The position up to which the stream has been read. It may lie after the last event. */
     private Position position;
-    /** The end of the last event given or gap announced. */
+    /** The end of the last event or gap that was returned. */
     private Position given;
     /**
-     * The position up to which retention had removed everything, for a reader that begins at the earliest event: that is no gap.
-     * {@link Position#ZERO} for all other readers.
+     * For a reader that begins at the earliest event, the position up to which retention had removed everything at its
+     * start. That part isn't reported as a gap. {@link Position#ZERO} for all other readers.
      */
     private final Position keptAbove;
     /**
-     * @param start exclusive; events that the reader got before, in the order of arrival, are left out
-     * @param fromEarliest true to begin at the earliest event, with {@code start} zero; events that retention has removed before are no gap
-     *     then
-     * @param through inclusive; {@link Position#MAX} to go on with the tail
+     * Creates a read of one range.
+     *
+     * @param start exclusive; events that the reader has already received in the order of arrival are left out
+     * @param fromEarliest true to begin at the earliest event, without a gap for events that retention has already
+     *     removed; {@code start} must be zero
+     * @param through inclusive; {@link Position#MAX} to continue with the tail
      */
     public MergeRead(StreamSource source, ReaderPlace start, boolean fromEarliest, Position through) {
         this.source = source;
@@ -59,12 +62,12 @@ public final class MergeRead implements PagedRead {
         given = Position.max(position, keptAbove);
     }
 
-    /** The position up to which everything has been given or announced. */
+    /** The position up to which everything has been returned or reported as a gap. */
     public Position cursor() {
         return given;
     }
 
-    /** True if the whole range was read. False at the frontier, while the range goes further. */
+    /** True if the whole range was read. False if the read has stopped at the frontier, and the range goes further. */
     public boolean isDone() {
         return !position.isBefore(through);
     }
@@ -74,7 +77,7 @@ public final class MergeRead implements PagedRead {
         return place(Position.min(given, max)).cursor(source.generation());
     }
 
-    /** The place of the reader when it has everything up to {@code position}. */
+    /** Returns the reader's position with its arrival floors, once it has everything up to {@code position}. */
     public ReaderPlace place(Position position) {
         return start.moved(position);
     }
@@ -149,7 +152,8 @@ public final class MergeRead implements PagedRead {
         int eventsMax = page.eventsRoom();
         long bytesMax = page.bytesRoom();
         List<Slice> events = Slice.through(snapshot.after(position, eventsMax, bytesMax), end);
-        // Events that the reader had before aren't on the page. So the events from memory tell whether there are more.
+        // Decide by the events from memory if more follow, because the page leaves out those that the reader already
+        // has.
         boolean all = Slice.count(events) < eventsMax && Slice.jsonBytes(events) < bytesMax;
         if (!events.isEmpty()) {
             source.gave(Place.MEMORY, Slice.count(events));
@@ -159,12 +163,17 @@ public final class MergeRead implements PagedRead {
         position = all ? end : position;
     }
 
-    /** Notes that the follower gets these events, which come next in memory. Returns the gaps before them. */
+    /**
+     * Moves the cursor past these events, which come next in memory and go to a follower. Returns the gaps on the way.
+     */
     public List<Gap> follow(StreamSnapshot snapshot, List<Slice> slices) {
         return followTo(snapshot, slices.get(slices.size() - 1).last());
     }
 
-    /** Moves the cursor through memory or the live log to {@code last}, because all events up to there are given. Returns the gaps on the way. */
+    /**
+     * Moves the cursor through memory or the live log to {@code last}, after all events up to there were returned.
+     * Returns the gaps on the way.
+     */
     public List<Gap> followTo(StreamSnapshot snapshot, Position last) {
         List<Gap> gaps = snapshot.gaps(given, last);
         given = Position.max(given, last);
@@ -205,7 +214,10 @@ public final class MergeRead implements PagedRead {
                 });
     }
 
-    /** The end of a page. A gap that has events of a full page within may have more of them, so the cursor stays inside it. */
+    /**
+     * Returns the position at which an archive page ends. If a full page ends among events that survived inside a gap,
+     * more of them may follow. The cursor then stays inside that gap.
+     */
     private Position lastOf(ArchivePage archived) {
         Position lastEvent = archived.events().count() > 0 ? archived.events().last() : Position.ZERO;
         Position last = Position.max(position, lastEvent);

@@ -19,9 +19,10 @@ import java.util.List;
 import java.util.function.Supplier;
 
 /**
- * Reads the newest N events of a stream with several stripes, in two phases. First, the keeper of every stripe returns the ids of its
- * newest N events. Then the keepers return the payloads of the overall newest N. If a keeper doesn't answer in time, the snapshot that it
- * published last is used, and the answer isn't complete. An event that has left memory between the phases is read from the archive.
+ * Reads the newest N events of a stream with several stripes, in two phases. First, the keeper of every stripe returns
+ * the ids of its newest N events. Then the keepers return the payloads of the overall newest N. If a keeper doesn't
+ * respond in time, its last published snapshot is used, and the result is incomplete. An event that has left memory
+ * between the phases is read from the archive.
  */
 public final class MergedTail {
     private final StreamSource source;
@@ -45,7 +46,7 @@ public final class MergedTail {
      * The result of phase one.
      *
      * @param ids the chosen ids by stripe
-     * @param end the place of a reader that has all of these events
+     * @param end the position of a reader that has all of these events
      * @param floor position above which the memory of all stripes is complete
      */
     private record Choice(List<List<Position>> ids, ReaderPlace end, Position floor) {}
@@ -108,7 +109,10 @@ public final class MergedTail {
                 floor);
     }
 
-    /** Takes room for the copies of the chosen events. Leaves out the oldest ones if they can't fit into the response anyway. */
+    /**
+     * Reserves memory for the copies of the chosen events. Leaves out the oldest ones if they can't fit into the
+     * response anyway.
+     */
     private Choice fitting(Choice choice, long bytesMax) {
         List<List<Slice>> held = new ArrayList<>();
         for (int s = 0; s < choice.ids.size(); s++) {
@@ -126,7 +130,7 @@ public final class MergedTail {
             return choice;
         }
         Position dropped = Position.ZERO;
-        // One event too many stays, by which the response is seen to be cut.
+        // Keep one event more than fits, so that the last step cuts the tail and marks it incomplete.
         for (Slice slice : merged(held)) {
             for (int i = slice.from(); i < slice.to(); i++) {
                 if (bytes - slice.chunk().jsonLength(i) <= bytesMax) {
@@ -173,7 +177,10 @@ public final class MergedTail {
         return SliceMerge.first(parts, Integer.MAX_VALUE, Long.MAX_VALUE);
     }
 
-    /** Adds events that have left memory since phase one, from the archive. If the archive lacks one, the answer isn't complete. */
+    /**
+     * Adds the events that have left memory since phase one, from the archive. If the archive lacks one, the result is
+     * incomplete.
+     */
     private Future<List<Slice>> withEvicted(Chunk copied, List<Position> ids) {
         if (copied.count() == ids.size()) {
             return Future.succeededFuture(List.of(copied.slice()));

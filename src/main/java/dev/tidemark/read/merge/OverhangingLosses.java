@@ -16,18 +16,23 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Adds the losses to a read that begin in its range and end above it. If nobody knows between which events the lost ones lay, the loss is
- * reported at its end, which such a read never passes. A {@link LossIndex} finds these ends in the archive.
+ * Wraps a read, and adds the losses that begin in its range and end after it. If the exact positions of lost events are
+ * unknown, their loss spans surviving events, and is recorded only at its end. A read that stops earlier never passes
+ * that record. A {@link LossIndex} finds such records in the archive.
  */
 public final class OverhangingLosses implements PagedRead {
-    /** The indexes of the streams that were read last. Any thread. */
+    /** A cache of the loss indexes of the most recently read streams. Any thread. */
     public static final class Indexes {
         static final int STREAMS_MAX = 64;
 
-        /** For all streams together, which keeps the indexes of a shard below 2 MiB. */
+        /** Most index pages of all streams together, which keeps a shard's cache below 2 MiB. */
         static final int PAGES_MAX = 10_000;
 
-        /** @param version changes when lost files are folded again, which may put new records among old events */
+        /**
+         * Identifies a cached index.
+         *
+         * @param version changes when lost files are folded again, which may put new records among old events
+         */
         record Key(StreamId stream, long version) {}
 
         private final Map<Key, LossIndex> byStream = new LinkedHashMap<>();
@@ -57,7 +62,7 @@ public final class OverhangingLosses implements PagedRead {
     private final boolean descending;
     private boolean isReported;
 
-    /** These losses, up to the end of the range; null before the look. */
+    /** The overhanging losses, cut at the end of the range; null until they are looked up. */
     private @Nullable List<Gap> gaps;
 
     private OverhangingLosses(StreamSource source, PagedRead read, Position through, boolean descending) {
@@ -67,7 +72,7 @@ public final class OverhangingLosses implements PagedRead {
         this.descending = descending;
     }
 
-    /** The read up to {@code through} with these losses; the same read if the stream can't have any. */
+    /** Wraps a read that ends at {@code through}. Returns the read itself if the stream has no losses. */
     static PagedRead around(StreamSource source, PagedRead read, Position through, boolean descending) {
         boolean lostAny = source.archive().count().lost() > 0
                 || !source.snapshot().losses().all().isEmpty();
@@ -79,7 +84,7 @@ public final class OverhangingLosses implements PagedRead {
         if (isReported) {
             return read.next(eventsMax, bytesMax);
         }
-        // The look comes first, because a failed call must not have moved the cursor.
+        // Look the losses up before reading the page, because a failed call must not move the cursor.
         Future<List<Gap>> found = gaps == null ? look().onSuccess(seen -> gaps = seen) : Future.succeededFuture(gaps);
         return found.compose(above -> read.next(eventsMax, bytesMax).map(page -> with(above, page)));
     }
@@ -110,14 +115,16 @@ public final class OverhangingLosses implements PagedRead {
         Future<List<Gap>> archived =
                 needsArchive ? index(memory).compose(this::gapsAbove) : Future.succeededFuture(List.of());
         return archived.map(ahead -> Stream.concat(inMemory.stream(), source.gaps(through, through, ahead).stream())
-                // The part below this request belongs to it too: earlier requests of a paging reader didn't get it.
+                // Keep the part before this request's start too, because a paging reader's earlier requests didn't
+                // report it.
                 .flatMap(gap -> gap.within(Position.ZERO, through).stream())
                 .distinct()
                 .toList());
     }
 
     private Future<LossIndex> index(StreamSnapshot memory) {
-        // Each unread entry raises the archive's count too, but an adopted stream's list keeps the losses of files.
+        // An adopted stream's count of lost events also rises with each missed entry, so use its list of lost files
+        // instead.
         long version = source.generation().isAdopted()
                 ? memory.losses().all().stream()
                         .filter(loss -> !loss.isUnread())

@@ -6,7 +6,7 @@ import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
 
-/** A page that is being filled from several places in turn. */
+/** Collects the events and gaps of one page from several sources, and tracks the room that is left. */
 final class PageBuilder {
     private final List<Slice> events = new ArrayList<>();
     private final List<Gap> gaps = new ArrayList<>();
@@ -47,7 +47,9 @@ final class PageBuilder {
         }
     }
 
-    /** Notes bytes that a filter has left out. They take room as if they were given, so that a page ends in time. */
+    /**
+     * Counts bytes that a filter has left out against the page's room, so that a page with few matches still ends soon.
+     */
     void skip(long bytes) {
         bytesRoom -= bytes;
     }

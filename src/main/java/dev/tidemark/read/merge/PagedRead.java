@@ -7,9 +7,9 @@ import io.vertx.core.Future;
 /** A read of a stream, page by page. Used on one context, with one call at a time. */
 public interface PagedRead {
     /**
-     * The next page. Fails with a {@link dev.tidemark.event.id.Problem} if the stream is gone or the archive can't be read. If the page
-     * already has something by then, it is returned, and the next call fails. So nothing that the cursor has passed is lost, and a failed
-     * call can be repeated.
+     * Reads the next page. Fails with a {@link dev.tidemark.event.id.Problem} if the stream is gone or the archive
+     * can't be read. If the page already has events or gaps at that point, it is returned, and the next call fails. So
+     * nothing that the cursor has passed is lost, and a failed call can be repeated.
      *
      * @param eventsMax most events of the page
      * @param bytesMax the page ends with the event that reaches this many bytes of JSON
@@ -17,8 +17,8 @@ public interface PagedRead {
     Future<MergePage> next(int eventsMax, long bytesMax);
 
     /**
-     * The cursor to go on from, at most {@code max}. A rising read has given or announced everything up to there, a falling read everything
-     * from there on.
+     * The cursor to continue from, at most {@code max}. A rising read has returned all events and gaps up to the
+     * cursor, and a falling read all from the cursor on.
      */
     Cursor cursor(Position max);
 }

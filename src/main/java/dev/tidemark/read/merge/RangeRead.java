@@ -31,10 +31,16 @@ public final class RangeRead implements Reads.Scan {
     private final boolean descending;
     private final boolean empty;
 
-    /** False if the start couldn't see all events of the range, because a part was away or not taken in yet. */
+    /**
+     * False if the range may have events that were invisible at the read's start: Redis was unreachable, an adopted
+     * stream was still catching up, or another owner may have appended.
+     */
     private final boolean known;
 
-    /** Only the newest events go back to memory, and only if they were read before. A read of the history rarely comes again. */
+    /**
+     * Distance from the stream's end, in events, up to which pages are cached in memory. It is limited to the depth of
+     * earlier reads, because a read of old history is rarely repeated.
+     */
     private final int keptDepth;
 
     private long limit;
@@ -57,7 +63,8 @@ public final class RangeRead implements Reads.Scan {
     }
 
     /**
-     * Starts a read. Fails if the start is ahead of the stream, or if events after it were removed and the request doesn't go on over gaps.
+     * Starts a read. Fails if the start is after the stream's end, or if events after the start were removed and the
+     * request doesn't continue over gaps.
      */
     public static Future<Reads.Scan> start(StreamSource source, ReadRequest request) {
         ReadRange range;
@@ -71,9 +78,10 @@ public final class RangeRead implements Reads.Scan {
     }
 
     /**
-     * Refuses a place with two floors for each stripe. Only a spread stream with a window gives these, before it is restored with stripes.
+     * Refuses a cursor with two arrival floors for each stripe. Such a cursor comes from a spread stream with a window
+     * that has since been restored as a stream with stripes.
      *
-     * @throws Problem bad request, with a cursor that has the first row of floors
+     * @throws Problem bad request, with a substitute cursor that has only the first floor of each stripe
      */
     public static void checkFloors(StreamSource source, ReaderPlace place) {
         int stripes = source.stream().stripes();
@@ -90,7 +98,7 @@ public final class RangeRead implements Reads.Scan {
         }
     }
 
-    /** Starts a read of final events that refuses nothing. */
+    /** Starts a read of final events that accepts any positions, and reports removed events as gaps. */
     public static Future<Reads.Scan> start(StreamSource source, PositionRange range) {
         boolean earliest = range.after().equals(Position.ZERO);
         ReadRange.Start start = earliest ? ReadRange.Start.EARLIEST : ReadRange.Start.TIME;
@@ -99,7 +107,7 @@ public final class RangeRead implements Reads.Scan {
         return start(source, request, new ReadRange(ReaderPlace.at(range.after()), range.through(), start));
     }
 
-    /** A read of the archived events above a position, which doesn't open the stream. */
+    /** Starts a read of the archived events after a position, without opening the stream. */
     public static Reads.Scan ofArchive(StreamSource source, Position after) {
         ReadRequest request = new ReadRequest(null, null, null, null, Long.MAX_VALUE, false, View.SEALED, true);
         return of(
@@ -136,11 +144,15 @@ public final class RangeRead implements Reads.Scan {
     }
 
     /**
-     * Fails if no reader can have reached a position yet. A reader can have reached everything up to the tail, or up to the frontier, where
-     * nothing will ever be added. The same goes for the ids that a start has passed over, where the cursors of a lost server lie. Readers of an adopted stream may be ahead after a kill of the server, until the stream has taken in again
-     * what was only in memory. They wait.
+     * Fails if a position is so high that no reader can have reached it. Valid positions go up to the tail or the
+     * frontier, whichever is higher. They also cover the ids that a server's start has skipped, where the cursors of a
+     * lost server lie.
      *
-     * <p>The live log has the last word. If this node was cut off, another one may have appended since, and the reader should come again.
+     * <p>An adopted stream accepts any position. After a kill of the server, its readers may be ahead until the stream
+     * has read again the entries that were only in memory. These readers wait.
+     *
+     * <p>Before a position is refused as ahead, the live log is checked. If this node was cut off, another one may have
+     * appended since, and the reader should retry.
      */
     public static Future<Void> checkReached(StreamSource source, StreamSnapshot snapshot, Position position) {
         Position known = Position.max(
@@ -179,7 +191,8 @@ public final class RangeRead implements Reads.Scan {
                 && Position.min(range.through(), snapshot.tail()).isAfter(finalEnd);
         Position end = withProvisional ? snapshot.tail() : finalEnd;
         Position through = Position.min(range.through(), end);
-        // A successor may have later events. A rising read reports that at its end, but a falling one begins there.
+        // A new owner may have later events. A rising read reports that on its last page, but a falling one begins
+        // there.
         boolean mayBeOutdated = request.descending() && !source.stream().isOurs();
         boolean known = (snapshot.isOpen() && !source.isCatchingUp() && !mayBeOutdated)
                 || !range.through().isAfter(finalEnd);
@@ -202,7 +215,8 @@ public final class RangeRead implements Reads.Scan {
             MergeRead merge = new MergeRead(source, range.place(), earliest, through);
             read = withProvisional ? new LiveViewRead.Rising(source, merge, range.through()) : merge;
             if (range.start() == ReadRange.Start.TIME && !range.after().isBefore(end)) {
-                // No reader can have reached that time yet.
+                // The start time is after the stream's end. Keep the cursor at the end, so that it stays a valid
+                // position.
                 cursorMax = finalEnd;
             }
         }
@@ -212,7 +226,7 @@ public final class RangeRead implements Reads.Scan {
         return new RangeRead(source, read, cursorMax, request, range.isEmpty(), known);
     }
 
-    /** False if the ids of an adopted stream are no times. */
+    /** False for an adopted stream whose ids aren't timestamps. */
     private static boolean hasTimes(StreamSource source, StreamSnapshot snapshot) {
         return !source.generation().isAdopted() || snapshot.tail().hasTime();
     }
@@ -232,7 +246,10 @@ public final class RangeRead implements Reads.Scan {
         return read.next((int) Math.min(eventsMax, limit), bytesMax).map(page -> page(known ? page : unproven(page)));
     }
 
-    /** Marks a page that borders on the part which the start couldn't see. That is the last page of a rising read. */
+    /**
+     * Marks a page as incomplete, for a range whose newest events may be invisible. That concerns the last page of a
+     * rising read, and every page of a falling one.
+     */
     private MergePage unproven(MergePage page) {
         if (descending) {
             return new MergePage(page.events(), page.gaps(), page.end(), false);
@@ -257,7 +274,11 @@ public final class RangeRead implements Reads.Scan {
                 visible.events(), gaps, read.cursor(cursorMax), end, bounded, complete, source.takeSkipped());
     }
 
-    /** False for the rest of a gap that a reader has passed: a cursor can't name the positions before the first id, or behind a millisecond's last. */
+    /**
+     * False for a gap in which no event id can lie: before the first possible id, or after the last id of a
+     * millisecond. A cursor can't name such positions, so they can be left over from a gap that the reader has already
+     * passed.
+     */
     private boolean hasRoom(Gap gap) {
         return source.generation().isAdopted()
                 || gap.events() > 0

@@ -10,7 +10,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * The range that a request asks for, as positions.
  *
- * @param place the place of the reader; the events begin after that
+ * @param place the reader's position; the range begins after it
  * @param through inclusive; {@link Position#MAX} for the tail
  * @param start the kind of start
  */
@@ -74,7 +74,7 @@ public record ReadRange(ReaderPlace place, Position through, Start start) {
     }
 
     /**
-     * The cursor in a text, or the one that a bare event id stands for.
+     * Parses a cursor, or a bare event id that stands for one.
      *
      * @param parameter name of the request's parameter, for the problem
      * @throws Problem bad request naming the parameter, or generation changed
@@ -105,7 +105,7 @@ public record ReadRange(ReaderPlace place, Position through, Start start) {
         return new Cursor(generation, id);
     }
 
-    /** Exclusive. */
+    /** The start of the range, exclusive. */
     Position after() {
         return place.through();
     }

@@ -12,10 +12,10 @@ import java.util.Collections;
 import java.util.List;
 
 /**
- * The place of a reader in a stream. The reader has everything up to a position, and everything that arrived up to an entry id in each
- * stripe, the arrival floor. Immutable.
+ * The position of a reader that may have received provisional events. The reader has all events up to one position. In
+ * each stripe, it also has all events that arrived up to an entry id, the <i>arrival floor</i>. Immutable.
  *
- * @param through position up to which everything has been given
+ * @param through position up to which everything has been delivered
  * @param floors arrival floors by stripe; empty for a reader that got no provisional events
  */
 public record ReaderPlace(Position through, List<Position> floors) {
@@ -23,7 +23,7 @@ public record ReaderPlace(Position through, List<Position> floors) {
         floors = List.copyOf(floors);
     }
 
-    /** The place of a reader that got no provisional events. */
+    /** The position of a reader that got no provisional events. */
     public static ReaderPlace at(Position through) {
         return new ReaderPlace(through, List.of());
     }
@@ -32,17 +32,20 @@ public record ReaderPlace(Position through, List<Position> floors) {
         return new ReaderPlace(cursor.position(), cursor.floors());
     }
 
-    /** The place of a reader that has everything in {@code snapshot}. */
+    /** The position of a reader that has everything in {@code snapshot}. */
     public static ReaderPlace after(StreamSnapshot snapshot) {
         return new ReaderPlace(snapshot.frontier(), snapshot.arrived());
     }
 
-    /** The place of the same reader at another position. */
+    /** Returns another position with the same arrival floors. */
     ReaderPlace moved(Position to) {
         return new ReaderPlace(to, floors);
     }
 
-    /** The same place, with a floor for each stripe of {@code snapshot}. */
+    /**
+     * Returns this position with one floor for each stripe of {@code snapshot}. The floors are zero if their number
+     * didn't match.
+     */
     public ReaderPlace among(StreamSnapshot snapshot) {
         int stripes = snapshot.stripes().size();
         return floors.size() == stripes ? this : new ReaderPlace(through, Collections.nCopies(stripes, Position.ZERO));
@@ -68,12 +71,12 @@ public record ReaderPlace(Position through, List<Position> floors) {
     }
 
     /**
-     * Marks events as provisional, and gives each one a cursor. The cursor covers all arrivals, except for the events after this one in the
-     * list. So a reader that resumes there misses nothing, but may get some events again, which arrived later than one of the excepted
-     * events.
+     * Marks events as provisional, and adds a cursor to each. An event's cursor covers all arrivals, except for the
+     * later events in the list. So a reader that resumes there misses nothing. It may get an event again that arrived
+     * after one of those later events.
      *
-     * @param events all events above {@code through} that the reader gets on its way to this place, each in a slice of its own, in id order;
-     *     none may be missing at the end
+     * @param events all events above {@code through} that the reader gets on its way to this position, each in a slice
+     *     of its own, in id order; none may be missing at the end
      */
     public List<Slice> marked(Generation generation, List<Slice> events) {
         if (events.isEmpty()) {
@@ -95,7 +98,10 @@ public record ReaderPlace(Position through, List<Position> floors) {
         return List.of(marked.view().slice());
     }
 
-    /** The events that the reader didn't get in the order of arrival. Their cursors remember the floors, too. */
+    /**
+     * Removes the events that the reader has already received in the order of arrival. The cursors of the others keep
+     * the arrival floors.
+     */
     List<Slice> unseen(List<Slice> slices) {
         if (floors.isEmpty()) {
             return slices;

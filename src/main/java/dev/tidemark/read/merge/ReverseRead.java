@@ -26,22 +26,27 @@ public final class ReverseRead implements PagedRead {
     private final StreamSource source;
     private final Position after;
     private final boolean toEarliest;
-    /** The position from which on everything is done. */
+    /** The position from which on everything has been read. */
     private Position before;
 
-    /** The lowest event given; at first the upper bound. */
+    /** The lowest event that was returned; at first the upper bound. */
     private Position given = Position.MAX;
 
     private boolean started;
     private boolean complete = true;
     private boolean bottomDone;
-    /** Average size of the last events from the live log, which can only be asked for a number of them. */
+    /**
+     * Average size of the last events from the live log. It turns a limit of bytes into a count, which is all that
+     * Redis accepts.
+     */
     private long eventBytes = LiveLogRead.EVENT_BYTES_GUESSED;
 
     /**
+     * Creates a read of one range.
+     *
      * @param before exclusive; {@link Position#MAX} for the tail
      * @param after exclusive
-     * @param toEarliest true to end at the earliest event; events that retention has removed before are no gap then
+     * @param toEarliest true to end at the earliest event, without a gap for events that retention has already removed
      */
     public ReverseRead(StreamSource source, Position before, Position after, boolean toEarliest) {
         this.source = source;
@@ -88,7 +93,7 @@ public final class ReverseRead implements PagedRead {
         Position archived = snapshot.isOpen() ? Position.min(watermark, snapshot.floor()) : watermark;
         Position start = Position.max(after, Position.max(archived, source.removedThrough()));
         if (snapshot.isOpen() && before.previous().isAfter(snapshot.floor())) {
-            // Memory comes first, because nothing else is needed for that.
+            // Read the part in memory on its own first, because that needs neither Redis nor the archive.
             start = Position.max(start, snapshot.floor());
         }
         if (!before.previous().isAfter(start)) {
@@ -122,7 +127,10 @@ public final class ReverseRead implements PagedRead {
 
     // ---- above the archive
 
-    /** The position below the first event of the page. The page gets as many events as fit, or all events above {@code lowest}. */
+    /**
+     * Finds the position just below the page's oldest event. The page gets as many events as fit, or all events above
+     * {@code lowest}.
+     */
     private Future<Position> startAbove(StreamSnapshot snapshot, Position lowest, PageBuilder page) {
         if (snapshot.covers(lowest)) {
             List<Slice> newest = snapshot.before(before, lowest.next(), page.eventsRoom(), page.bytesRoom());
@@ -153,7 +161,7 @@ public final class ReverseRead implements PagedRead {
     /** An event's id, and the size of its payload. */
     private record Sized(Position id, int bytes) {}
 
-    /** A stripe's newest events in memory and live log. */
+    /** Lists a stripe's newest unread events, from memory and the live log. */
     private Future<List<Sized>> newest(int stripe, StripeSnapshot memory, Position lowest, int count) {
         List<Sized> events = new ArrayList<>();
         for (Slice slice : memory.before(before, lowest.next(), count, Long.MAX_VALUE)) {
@@ -176,7 +184,7 @@ public final class ReverseRead implements PagedRead {
         long bytesMax = 2 * Math.min(Math.max(page.bytesRoom(), LiveLogRead.EVENT_BYTES_GUESSED), Integer.MAX_VALUE);
         return up.next(Integer.MAX_VALUE, bytesMax).compose(found -> {
             if (found.end() == MergePage.End.MORE && Slice.jsonBytes(found.events()) >= bytesMax) {
-                // The range is larger than it looked. Its older events are left to the next page.
+                // The range has more bytes than estimated. Leave its older events to the next page.
                 return readUp(page, nth(found.events(), found.count()));
             }
             if (found.end() != MergePage.End.REACHED) {
@@ -184,7 +192,7 @@ public final class ReverseRead implements PagedRead {
             }
             int surplus = found.count() - page.eventsRoom();
             if (surplus > 0) {
-                // A trim made the live log look shorter than the range is.
+                // The range has more events than were counted, because a trim removed some from the live log meanwhile.
                 return readUp(page, nth(found.events(), surplus));
             }
             page.announce(found.gaps());
@@ -195,7 +203,7 @@ public final class ReverseRead implements PagedRead {
         });
     }
 
-    /** Position of the event with that number, counted from 1. */
+    /** Returns the position of the n-th event, counted from 1. */
     static Position nth(List<Slice> events, int number) {
         int left = number;
         for (Slice slice : events) {
@@ -238,7 +246,7 @@ public final class ReverseRead implements PagedRead {
         return events.count() > 0 ? Position.min(before, events.first()) : before;
     }
 
-    /** Ends the read. Announces the events below that were removed with whole files. */
+    /** Ends the read, and reports the older events of the range that were removed with whole files. */
     private Future<MergePage> bottom(PageBuilder page) {
         if (!bottomDone) {
             Position expected = toEarliest ? Position.max(after, source.prunedThrough()) : after;

@@ -17,22 +17,22 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Computes seams from the figures that are known here. Asks Redis only after a restart, until a fold has looked at the live log. Stateless
- * but for its ports; any thread.
+ * Computes seams from values in memory. Redis is asked only after a restart, until the first fold has measured the live
+ * log. Stateless; any thread.
  */
 public final class SeamRead {
     private final Function<LiveStream, FoldStatus> folds;
     private final Clock clock;
 
-    /** @param folds tells the state of a stream's folding; any thread, no I/O */
+    /** @param folds returns the status of a stream's folds; any thread, no I/O */
     public SeamRead(Function<LiveStream, FoldStatus> folds, Clock clock) {
         this.folds = folds;
         this.clock = clock;
     }
 
     /**
-     * Like {@link #of}, but asks the live log where it begins if nobody here knows. After a restart, memory holds only the newest entries,
-     * and nothing tells what lies before them until the first fold.
+     * Like {@link #of}, but asks Redis for the start of the live log if that is unknown. After a restart, memory holds
+     * only the newest entries, and nothing is known about older ones until the first fold.
      */
     public Future<Seam> read(StreamSource source) {
         StreamSnapshot snapshot = source.snapshot();
@@ -50,13 +50,13 @@ public final class SeamRead {
                 .recover(away -> Future.succeededFuture(of(source)));
     }
 
-    /** The seam from the figures that are known here, at once. Any thread. */
+    /** Computes the seam from the values in memory, without I/O. Any thread. */
     public Seam of(StreamSource source) {
         FoldStatus status = folds.apply(source.stream());
         return of(source, status, liveLog(source.stream(), status));
     }
 
-    /** The live log as it was seen last; null if it never was. */
+    /** The last known state of the live log; null if it was never measured. */
     static FoldStatus.@Nullable LiveLog liveLog(LiveStream stream, FoldStatus status) {
         return status.liveLog() == null ? stream.liveLogAtOpening() : status.liveLog();
     }
@@ -65,14 +65,16 @@ public final class SeamRead {
         StreamSnapshot snapshot = source.snapshot();
         ArchiveReader archive = source.archive();
         Position watermark = archive.watermark();
-        // Every event above W is live. What else is known may be a late event's entry id, which lies above its id.
+        // Every event above W is live. The first entry id from Redis isn't enough, because a late event's entry id is
+        // above its id.
         Position first = first(snapshot, live == null ? Position.ZERO : watermark);
         if (live != null && !live.first().equals(Position.ZERO)) {
             first = first.equals(Position.ZERO) ? live.first() : Position.min(live.first(), first);
         }
         boolean isAdopted = source.generation().isAdopted();
         if (isAdopted) {
-            // These are events that the archive doesn't have yet. The user's Redis is no concern of the seam.
+            // In an adopted stream, live events are those that aren't archived yet. The seam doesn't describe the
+            // user's Redis key.
             first = first(snapshot, watermark);
         }
         long liveEvents =
@@ -86,7 +88,8 @@ public final class SeamRead {
                 Position.max(snapshot.tail(), watermark),
                 liveEvents,
                 archivedEvents,
-                // The ordinals of adopted events jump after a loss of unknown size.
+                // An adopted stream's last ordinal isn't a count, because its ordinals jump after a loss of unknown
+                // size.
                 isAdopted ? archivedEvents + liveEvents : appended(source, snapshot),
                 liveBytes(snapshot, live),
                 archive.bytes(),
@@ -108,7 +111,7 @@ public final class SeamRead {
     }
 
     private static List<Gap> losses(StreamSource source) {
-        // Every tail comes here, and nearly all streams have no loss.
+        // Allocate no array, because every tail calls this and nearly all streams have no loss.
         List<Gap> losses = new ArrayList<>(0);
         for (Gap gap : source.removed(Position.ZERO, Position.MAX)) {
             if (gap.reason() != Gap.Reason.EXPIRED) {
@@ -123,7 +126,7 @@ public final class SeamRead {
         return Slice.count(snapshot.after(watermark, Integer.MAX_VALUE, Long.MAX_VALUE));
     }
 
-    /** The last estimate of Redis, plus the payloads since. */
+    /** Estimates the live log's memory: the last value from Redis, plus the payloads appended since. */
     private static long liveBytes(StreamSnapshot snapshot, FoldStatus.@Nullable LiveLog live) {
         Position seen = live == null ? Position.ZERO : snapshot.positionOf(live.lastOrdinal());
         return (live == null ? 0 : live.bytes()) + (seen == null ? 0 : snapshot.payloadBytesAfter(seen));
@@ -147,8 +150,8 @@ public final class SeamRead {
     }
 
     /**
-     * Age of the oldest event above W, by the stream clock. If memory doesn't hold that event, the greatest age that W and the live log
-     * allow.
+     * Age of the oldest event above W, by the stream clock. If memory doesn't hold that event, this is the greatest age
+     * that is possible by W and the start of the live log.
      */
     private long lagMs(StreamSnapshot snapshot, Position watermark, Position firstLive) {
         if (!snapshot.isOpen() || !snapshot.tail().isAfter(watermark)) {
@@ -158,7 +161,7 @@ public final class SeamRead {
         long oldestMs = Math.max(Math.max(watermark.ms(), firstLive.ms()), EventId.EPOCH_MS);
         if (snapshot.covers(watermark)) {
             if (snapshot.countAfter(watermark) == 0) {
-                // The tail is the end of a loss, which only the next event takes into the archive.
+                // No event waits for a fold. The tail is the end of a loss, which is archived only with the next event.
                 return 0;
             }
             // If no event above W is final, all of them are still being sorted, above the frontier.

@@ -43,8 +43,9 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The three places that hold a stream, as readers ask them: memory, live log and archive. Archive failures come as {@link Problem}, those
- * of the live log as {@link LiveLogException}. So a part that is away never looks like an empty one.
+ * One read's access to the three sources of a stream: memory, live log and archive. Failures of the archive come as
+ * {@link Problem}, and those of the live log as {@link LiveLogException}. So an unreachable source never looks like an
+ * empty one.
  */
 public class StreamSource {
     private static final ClientMemory UNLIMITED = ClientMemory.unlimited();
@@ -62,14 +63,14 @@ public class StreamSource {
     private OverhangingLosses.@Nullable Indexes indexes;
     private boolean catchingUp;
     private ClientMemory memory = UNLIMITED;
-    /** The room of a read that collects events; null for one that passes each page on. */
+    /** The memory lease of a read that collects events, such as a tail; null for a read that passes each page on. */
     private @Nullable Lease collected;
 
     private Clock clock = Clock.system();
-    /** Time at which the request came; 0 if it has events already, or isn't timed. */
+    /** Monotonic time of the request; 0 once the first events were read, or if the read isn't timed. */
     private long requestedNs;
 
-    /** @param farWorkers run the reads for which the archive asks another machine */
+    /** @param farWorkers run the archive reads that wait for another machine, such as the tier */
     public StreamSource(
             LiveStream stream, ArchiveReader archive, LiveLogReader liveLog, Workers workers, Workers farWorkers) {
         this.stream = stream;
@@ -80,9 +81,9 @@ public class StreamSource {
     }
 
     /**
-     * Counts the events that the reader gets.
+     * Makes this source record metrics of the events that the reader gets.
      *
-     * @param timer measures the time from now to the first events; null if that time tells nothing
+     * @param timer measures the time from now to the first events; null to leave that time unmeasured
      */
     public void countIn(ReadFigures readFigures, @Nullable Clock timer) {
         figures = readFigures;
@@ -96,7 +97,13 @@ public class StreamSource {
         memory = budget;
     }
 
-    /** Lets memory keep what is read below it, lets short tails use the live log, and lets ranges share what they find of losses. */
+    /**
+     * Connects the shard's shortcuts for reads.
+     *
+     * @param tails caches events from storage in the keeper's memory
+     * @param live reads short tails from the live log
+     * @param shared the cache of loss indexes
+     */
     public void keepWith(StripeTails tails, LiveTail live, OverhangingLosses.Indexes shared) {
         indexes = shared;
         keepers = tails;
@@ -119,7 +126,10 @@ public class StreamSource {
         return liveTail == null ? Future.succeededFuture(List.of()) : liveTail.below(this, floor, wanted);
     }
 
-    /** Notes how many events before the stream's end a page begins, with room for a reader that falls further behind. Gives that number. */
+    /**
+     * Returns a page's depth: the number of events from its first one to the stream's end. Also records twice that
+     * depth at the stream, so that memory keeps enough events for a reader that falls further behind.
+     */
     @CanIgnoreReturnValue
     long noteDepth(List<Slice> page) {
         if (page.isEmpty() || stream.stripes() > 1) {
@@ -133,7 +143,10 @@ public class StreamSource {
         return depth;
     }
 
-    /** Notes a page of a range, and has memory keep it if the two meet, and it begins no deeper than that. */
+    /**
+     * Records the depth of a range's page. Caches the page in memory if it adjoins the events there, and is no deeper
+     * than {@code keptDepth}.
+     */
     void noteRange(List<Slice> page, int keptDepth) {
         long depth = noteDepth(page);
         if (depth > 0 && depth <= keptDepth) {
@@ -150,7 +163,7 @@ public class StreamSource {
         return memory;
     }
 
-    /** Lets the events that the reader collects count in a lease. */
+    /** Sets the lease from which the reader reserves memory for the events that it collects. */
     public void collectIn(Lease room) {
         collected = room;
     }
@@ -176,7 +189,10 @@ public class StreamSource {
         return sieve == null ? Skipped.NONE : sieve.takeSkipped();
     }
 
-    /** Notes that the key of this adopted stream has entries which weren't taken in yet. A range that goes up to them isn't complete. */
+    /**
+     * Records that this adopted stream's key has entries that weren't read yet. A range that reaches them is
+     * incomplete.
+     */
     public void catchesUp() {
         catchingUp = true;
     }
@@ -185,7 +201,7 @@ public class StreamSource {
         return catchingUp;
     }
 
-    /** Notes that the reader gets events from there. */
+    /** Counts events that the reader gets from {@code place} in the metrics. */
     void gave(Place place, int events) {
         ReadFigures counted = figures;
         if (counted == null || events == 0) {
@@ -219,7 +235,10 @@ public class StreamSource {
         return archive.readableThrough();
     }
 
-    /** W again, after a page of the live log was read. Never below {@code before}, which was W when the page was asked for. */
+    /**
+     * Reads W again after a page of the live log. The result is never below {@code before}, which was W when the page
+     * was requested.
+     */
     protected Position watermarkAgain(Position before) {
         return Position.max(before, archive.readableThrough());
     }
@@ -229,12 +248,15 @@ public class StreamSource {
         return archive.count().missing() > 0 || archive.count().lost() > 0;
     }
 
-    /** The parts between two positions of the known losses of acknowledged events. */
+    /** Returns the known losses of acknowledged events, cut to the range between two positions. */
     public List<Gap> gaps(Position after, Position through) {
         return gaps(after, through, List.of());
     }
 
-    /** See {@link Losses#between(Position, Position, List)}. Until the stream is open, its record has the losses in which the archive ends. */
+    /**
+     * See {@link Losses#between(Position, Position, List)}. While the stream isn't open, its record supplies the losses
+     * that span the archive's end.
+     */
     List<Gap> gaps(Position after, Position through, List<Gap> archived) {
         StreamSnapshot now = snapshot();
         return now.isOpen() || stream.settings().arrivesInOrder()
@@ -256,7 +278,10 @@ public class StreamSource {
                 : Problem.notFound("stream '" + stream.name() + "' was deleted");
     }
 
-    /** The problem for a reader of an adopted stream whose name goes to its successor. */
+    /**
+     * The error for a reader of an adopted stream whose Redis key was recreated, so that a new stream takes over the
+     * name.
+     */
     public static Problem renewed(LiveStream stream) {
         return new Problem(
                 Problem.Kind.UNAVAILABLE,
@@ -270,7 +295,7 @@ public class StreamSource {
                         + "' can't be reached; what is in memory and archive can still be read");
     }
 
-    /** The last of the erased old events; {@link Position#ZERO} if there is none. */
+    /** The event up to which all history is erased; {@link Position#ZERO} if there is none. */
     public Position horizon() {
         return stream.erasure().through();
     }
@@ -299,7 +324,9 @@ public class StreamSource {
         return Math.min(archive.events(), Math.max(0, ever - erased));
     }
 
-    /** To readers, the events up to the horizon have expired. */
+    /**
+     * Lists the removed ranges at the stream's start. Events up to the horizon are included, and reported as expired.
+     */
     private List<Gap> removed() {
         List<Gap> files = archive.removed();
         Position horizon = horizon();
@@ -321,7 +348,7 @@ public class StreamSource {
         return on(archive.isFar(event.previous()), () -> archive.eventsThrough(event));
     }
 
-    /** The parts between two positions that are gone with the oldest files of the archive. */
+    /** Returns the ranges that are gone with the archive's oldest files or up to the horizon, cut to two positions. */
     List<Gap> removed(Position after, Position through) {
         List<Gap> within = new ArrayList<>(0);
         for (Gap gap : removed()) {
@@ -347,16 +374,17 @@ public class StreamSource {
                 .orElse(Position.ZERO);
     }
 
-    /** The problem for a reader whose next events are gone. */
+    /** The error for a reader whose next events are gone. */
     public Problem gone(Gap.Reason reason) {
         return ReadProblems.gone(generation(), reason, SeamRead.earliest(this));
     }
 
     /**
-     * Makes sure that memory and archive know what there is. False if the live log is away, so that only archived events can be given.
-     * Fails if the stream is gone, or if the archive can't be opened either.
+     * Opens the stream, so that memory and archive are up to date. Returns false if the live log is unreachable, so
+     * that only archived events can be read. Fails if the stream is gone, or if the archive can't be opened either.
      *
-     * <p>After true the snapshot may still not be open, because an unused stream can retire again at once. The caller tries again then.
+     * <p>After true, the snapshot may still not be open, because an unused stream can close again at once. The caller
+     * then retries.
      */
     public Future<Boolean> open() {
         if (snapshot().isOpen()) {
@@ -422,8 +450,8 @@ public class StreamSource {
     }
 
     /**
-     * The problem while events that the archive lost are folded again. Until then, the live log can stand in for the archive only if it is
-     * in id order.
+     * The error while lost archive files are folded again. Until that is done, the live log can replace the archive
+     * only if its entries are in id order.
      */
     Problem mending() {
         return new Problem(

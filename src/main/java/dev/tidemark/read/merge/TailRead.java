@@ -22,21 +22,21 @@ import java.util.stream.Stream;
  * live log and archive. Stateless.
  */
 public final class TailRead {
-    /** Size of the pages that are read below memory. Room is taken for each. */
+    /** Size of the pages that are read from live log and archive. Memory is reserved for each. */
     public static final int PAGE_BYTES = 1 << 20;
 
     private TailRead() {}
 
     /**
-     * The events in memory at one moment.
+     * The part of a tail that memory has at one moment.
      *
      * @param settled the newest final events: as many as are wanted, or all above the floor
      * @param provisional the events above the frontier, each in a slice of its own; empty in the sealed view
-     * @param end the place of a reader that has all of them
+     * @param end the position of a reader that has all of them
      */
     record Cut(List<Slice> settled, List<Slice> provisional, ReaderPlace end, Position floor) {}
 
-    /** Reads the newest min(n, available) events. If some of them can't be given, the answer isn't complete. */
+    /** Reads the newest min(n, available) events. If some of them can't be read, the result is incomplete. */
     public static Future<TailAnswer> read(StreamSource source, int n, View view, long bytesMax) {
         if (source.isDeleted()) {
             return Future.failedFuture(source.deleted());
@@ -49,7 +49,7 @@ public final class TailRead {
                 .compose(opened -> opened ? read(source, n, view, bytesMax) : archived(source, n, bytesMax));
     }
 
-    /** Reads the newest events of the archive, because the live log is away. */
+    /** Reads the newest events of the archive, as a fallback while the live log is unreachable. */
     private static Future<TailAnswer> archived(StreamSource source, int n, long bytesMax) {
         Cursor cursor = source.cursor(source.watermark());
         return further(
@@ -66,7 +66,7 @@ public final class TailRead {
         List<Slice> provisional = view == View.SEALED ? List.of() : snapshot.provisional();
         int taken = Math.min(n, provisional.size());
         return new Cut(
-                // Retention may have removed some of these events from the archive.
+                // Leave out events that retention has removed from the archive, although memory still has them.
                 Slice.after(
                         snapshot.newest(n - taken), source.earliestArchived().previous()),
                 provisional.subList(provisional.size() - taken, provisional.size()),
@@ -74,7 +74,11 @@ public final class TailRead {
                 snapshot.floor());
     }
 
-    /** @param complete true if the cut is complete */
+    /**
+     * Builds the tail from the events in memory, and reads older ones if these aren't enough.
+     *
+     * @param complete false if the cut may already lack events
+     */
     static Future<TailAnswer> answer(
             StreamSource source, StreamSnapshot snapshot, Cut cut, int n, long bytesMax, boolean complete) {
         List<Slice> events = cut.settled;
@@ -88,7 +92,8 @@ public final class TailRead {
         int held = Slice.count(events);
         source.gave(Place.MEMORY, held);
         int missing = n - held;
-        // Events between the frontier and a higher floor are in neither part of the cut.
+        // If memory's floor is above the frontier, the events between them are neither among the final nor the
+        // provisional ones.
         boolean joins = missing == 0
                 || !cut.floor.isAfter(cut.end.through())
                 || cut.end.floors().isEmpty();
@@ -125,7 +130,7 @@ public final class TailRead {
         });
     }
 
-    /** True if there are no events below those from memory. */
+    /** True if the stream has no older events than those in the cut. */
     private static boolean holdsAll(StreamSource source, Cut cut) {
         return !cut.floor.isAfter(source.horizon())
                 || (!cut.settled.isEmpty()
@@ -155,7 +160,8 @@ public final class TailRead {
         source.need(Pinned.bytes(newer) + source.memory().pageBytes(PAGE_BYTES));
         return read.next(wanted, Math.min(bytesRoom, PAGE_BYTES))
                 .compose(page -> {
-                    // Retention may overtake the read. The tail begins behind what has expired, so that it has no hole.
+                    // Retention may overtake the read. The tail then begins after the expired events, so that it has no
+                    // hole.
                     Position expired = page.gaps().stream()
                             .filter(gap -> gap.reason() == Gap.Reason.EXPIRED)
                             .map(Gap::to)
@@ -194,7 +200,7 @@ public final class TailRead {
         return new TailAnswer(source.stream().id(), fitting, complete && fitting == events, 0, cursor);
     }
 
-    /** The newest events that fit; the same list if all do. */
+    /** Returns the newest events that fit into {@code bytesMax}; the same list if all do. */
     private static List<Slice> fitting(List<Slice> events, long bytesMax) {
         if (spannedBytes(events) <= bytesMax || Slice.jsonBytes(events) <= bytesMax) {
             return events;

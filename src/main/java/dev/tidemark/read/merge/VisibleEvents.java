@@ -9,15 +9,16 @@ import java.util.List;
 import java.util.stream.Stream;
 
 /**
- * Events as a reader may get them: the last step of every range, tail and subscription. The step applies one version of the stream's
- * erasures, both its horizon and its single events. A new horizon removes the single events below it from the record, so a page that was
- * read under the old horizon would otherwise show their payloads.
+ * Applies erasures to events, as the last step of every range, tail and subscription. The step takes the horizon and
+ * the single erased events from the same version of the stream's record. A new horizon removes the single events below
+ * it from the record. With mixed versions, a page that was read under the old horizon would show their payloads.
  */
 public record VisibleEvents(List<Slice> events, List<Gap> gaps) {
     private static final Comparator<Gap> RISING = Comparator.comparing(Gap::from);
 
     /**
-     * Puts a gap in the place of the events up to the horizon, and blanks in the place of single ones. Keeps the lists if nothing is erased.
+     * Replaces the events up to the horizon with a gap, and single erased events with blanks. Keeps the lists if
+     * nothing is erased.
      *
      * @param events in rising order, unless they are provisional
      * @param gaps in reading order
@@ -45,7 +46,10 @@ public record VisibleEvents(List<Slice> events, List<Gap> gaps) {
                         .toList());
     }
 
-    /** Events in the order of arrival. No gap can stand for some of these, so all erased ones become blanks. */
+    /**
+     * Applies erasures to events in the order of arrival. A gap can't describe a subset of these, so all erased ones
+     * become blanks.
+     */
     public static List<Slice> ofArrivals(StreamSource source, List<Slice> events) {
         return source.stream().erasure().forReader(events);
     }

@@ -1,4 +1,4 @@
-/** Reads over memory, live log and archive. */
+/** Tails, ranges and single events, merged from memory, live log and archive. Begin with {@code MergeRead}. */
 @NullMarked
 @CheckReturnValue
 package dev.tidemark.read.merge;
