@@ -1,4 +1,9 @@
-/** Access control: tokens, JSON Web Tokens, and the rights that they give. */
+/**
+ * Access control: tokens, JSON Web Tokens, and the rights that they give.
+ *
+ * <p><b>Rights are checked throughout a subscription</b>, so revoking a token ends it. Each entry of the tokens file is
+ * parsed alone, so one mistake locks no other user out.
+ */
 @NullMarked
 package dev.tidemark.access;
 

@@ -33,6 +33,15 @@
  * place, because its header or one length could hide years of events. Offsets and numbers stay, so readers needn't
  * know. Sorted runs that streams share would save little more, and need their own index, merges, erasure and repair.
  * Cutting off a file's oldest day would copy megabytes a day for each stream.
+ *
+ * <p><b>Distances count events</b>, not excerpts. So blocks don't make a start read more, and old damage isn't mistaken
+ * for a power loss.
+ *
+ * <p><b>A file is repaired only if it becomes complete</b>, as the totals of its waypoints show. Half a repair would
+ * hide the rest of the gap.
+ *
+ * <p><b>A check shares no code with what it checks.</b> {@code verify} reads files without the queue library, so it
+ * writes nothing and can run on a read-only copy.
  */
 @NullMarked
 @CheckReturnValue

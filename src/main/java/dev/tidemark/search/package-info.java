@@ -1,4 +1,12 @@
-/** Reads with a filter, and counts by time, on top of plain reads. So they work for every kind of stream. */
+/**
+ * Reads with a filter, and counts by time, on top of plain reads. So they work for every kind of stream.
+ *
+ * <p><b>A tail reads upwards from the frontier before it searches backwards.</b> That read yields an exact cursor, also
+ * among provisional events.
+ *
+ * <p><b>Cursors are sent at intervals of time</b>, not after a number of events. Otherwise the cursor of a quiet stream
+ * would stay behind.
+ */
 @NullMarked
 @CheckReturnValue
 package dev.tidemark.search;

@@ -36,6 +36,17 @@
  * <p><b>Damage costs as little as possible.</b> An unreadable entry is read from the tier, and an unreadable body from
  * the parts that it replaced. A compaction then writes the events back. Lost newest parts are folded again from the
  * live log. Any other missing part becomes a gap, which joins and moves keep.
+ *
+ * <p><b>The queue is an ordinary archive</b> whose events are the entries. So torn ends, damage, {@code verify} and the
+ * tier need no code of their own. Its ids count entries, and aren't times. An entry holds the excerpts of a roll file,
+ * and the same code reads them from memory ({@code SmallArchive}).
+ *
+ * <p><b>Each part begins with a waypoint</b>, so parts may overlap, and a missing one shows by its ordinals ({@code
+ * Splice}). A compaction joins streams in the order of their generations, which makes the pieces of one step
+ * neighbours.
+ *
+ * <p><b>An index repeats the heads of entries</b>, and a start reads only the index. It also shows which streams a
+ * damaged entry held, and that the entry had been fsynced.
  */
 @NullMarked
 @CheckReturnValue
