@@ -241,7 +241,13 @@ class ManyReadsIT {
             }
             append("later1", "1");
             append("later0", "1");
-            expect(socket, "hello later0", "events later0", "caught_up later0");
+            expect(socket, "hello later0");
+            // The subscription may begin between the stream's creation and its first event.
+            assertEquals(
+                    List.of("caught_up later0", "events later0"),
+                    Stream.of(brief(socket.message()), brief(socket.message()))
+                            .sorted()
+                            .toList());
         }
     }
 
