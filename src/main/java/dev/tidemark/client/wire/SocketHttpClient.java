@@ -134,8 +134,7 @@ public final class SocketHttpClient extends HttpClient {
         public void run() {
             subscriber.onSubscribe(this);
             try {
-                for (ByteBuffer piece; (piece = fetch.next(silenceNs)) != null; ) {
-                    wanted.acquireUninterruptibly();
+                for (ByteBuffer piece; (piece = nextWanted()) != null; ) {
                     subscriber.onNext(List.of(
                             ByteBuffer.allocate(piece.remaining()).put(piece).flip()));
                 }
@@ -145,6 +144,12 @@ public final class SocketHttpClient extends HttpClient {
                 fetch.abandon();
                 subscriber.onError(e);
             }
+        }
+
+        /** Waits for demand before it reads. A subscriber that learns of a failure earlier drops the pieces that it holds. */
+        private @Nullable ByteBuffer nextWanted() throws IOException {
+            wanted.acquireUninterruptibly();
+            return fetch.next(silenceNs);
         }
 
         @Override
