@@ -98,7 +98,11 @@ public final class ServerClasses {
         List<String> command = new ArrayList<>(
                 isInBackground && Files.isExecutable(NICE) ? List.of(NICE.toString(), "-n", "19") : List.of());
         command.add(Path.of(System.getProperty("java.home"), "bin", "java").toString());
-        command.addAll(List.of("-XX:+UseG1GC", "-Xmx256m", "-XX:TieredStopAtLevel=1", "-Djava.io.tmpdir=" + work));
+        command.addAll(List.of(
+                "-XX:+UseG1GC",
+                "-Xmx256m",
+                "-XX:TieredStopAtLevel=1",
+                "-Djava.io.tmpdir=" + System.getProperty("java.io.tmpdir")));
         command.addAll(List.of("-cp", System.getProperty("java.class.path")));
         command.addAll(arguments);
         ProcessBuilder builder =
