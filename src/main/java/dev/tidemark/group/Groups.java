@@ -54,7 +54,7 @@ public interface Groups {
     /** Applies an action, such as an acknowledgement, to events. */
     Future<Settled> settle(GroupId group, Settle settle);
 
-    /** Takes pending events away from their consumers, and makes them due. Returns their number. */
+    /** Releases pending events from their consumers, and makes them due. Returns their number. */
     Future<Integer> release(GroupId group, Release release);
 
     /** Assigns pending events to a consumer. */

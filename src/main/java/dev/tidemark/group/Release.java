@@ -5,7 +5,7 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A request to take pending events away from any consumer that has them. They then belong to {@link #NOBODY}, so that
+ * A request to release pending events from any consumer that has them. They then belong to {@link #NOBODY}, so that
  * they stay pending if their last consumer is removed.
  *
  * @param deliveries a delivery count to set, which overrides the effect of the cause; null for none
