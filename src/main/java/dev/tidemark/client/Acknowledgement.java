@@ -24,7 +24,7 @@ record Acknowledgement(Appended whole, List<String> ids, String hint) {
         return new Acknowledgement(whole, ids, fields.text("hint", ""));
     }
 
-    /** The acknowledgement of some of the events. Without their ids, it has those of the whole append. */
+    /** Returns the acknowledgement of {@code count} events from index {@code from}. If the response has no ids, the result has the ids of the whole append. */
     Appended part(int from, int count) {
         if (ids.size() < from + count) {
             return new Appended(count, whole.first(), whole.last(), whole.cursor(), whole.duplicate());

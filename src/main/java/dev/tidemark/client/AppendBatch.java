@@ -5,15 +5,17 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
 
-/** The calls of one producer that go to the server as one append, under one number. Used in the producer's turn. */
+/**
+ * The calls of one producer that go to the server as one append, under one number. Used only by the thread that has the producer's turn; see {@link CallQueue}.
+ */
 final class AppendBatch {
     /** Limits of an append that is made of several calls. */
     static final int EVENTS_MAX = 1_000;
 
     private static final int BYTES_MAX = 512 << 10;
-    /** Claimed times may scatter ids, and the server remembers only so many of those for a retry. */
+    /** Most events of a joined append with claimed times. Such times may scatter ids, and the server remembers only a few scattered ids for a retry. */
     private static final int TIMED_EVENTS_MAX = 32;
-    /** Refusals that may be due to one call of several, or to their sum. */
+    /** Statuses of refusals that may be caused by one call of a batch, or by the batch's total size. */
     private static final Set<Integer> OF_THE_CONTENT = Set.of(400, 413, 415, 422);
 
     final List<AppendCall> calls = new ArrayList<>(1);
@@ -78,7 +80,7 @@ final class AppendBatch {
         return body.array();
     }
 
-    /** True if some of the calls may succeed without the others. Then they will form two batches. */
+    /** Marks the batch to be split in two, and returns true, if the refusal may concern only some of its calls. */
     boolean splitsAt(TidemarkException refusal) {
         // No earlier try can have stored a malformed body.
         boolean storedNothing = refusal.stored() == TidemarkException.Stored.NO
@@ -91,7 +93,7 @@ final class AppendBatch {
         return true;
     }
 
-    /** Gives each call its part of the acknowledgement. */
+    /** Sets each call's part of the acknowledgement. */
     void stored(Acknowledgement acknowledgement) {
         int from = 0;
         for (AppendCall call : calls) {

@@ -9,15 +9,15 @@ import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
-/** One call of a {@link Producer}, from its place in the queue to its outcome. */
+/** One call of a {@link Producer}, with its body and its outcome. The call waits in a {@link CallQueue}. */
 final class AppendCall {
-    /** The things that a call does in its turn. */
+    /** The kinds of calls. */
     enum Kind {
         /** Envelopes, which may be joined with those of other calls. */
         EVENTS,
-        /** The same, and some claim a time. */
+        /** Envelopes, of which at least one claims a time. */
         TIMED_EVENTS,
-        /** A body as the user has encoded it. */
+        /** A body that the user has encoded. */
         BODY,
         FINISH,
         /** Reads or changes the producer's state. */
@@ -31,9 +31,9 @@ final class AppendCall {
     final int events;
 
     final Expect expect;
-    /** For a caller that waits: true if its own thread has the turn, false once another thread has set the outcome. */
+    /** Wakes a waiting caller: with true if its own thread gets the turn, with false once another thread has set the outcome. */
     final CompletableFuture<Boolean> turn = new CompletableFuture<>();
-    /** Null if the caller waits. Set before the call is queued. */
+    /** The call's entry in the buffer, for a {@link Producer#send}; null if the caller waits. Set before the call is queued. */
     SendBuffer.@Nullable Entry sent;
 
     // written by the holder of the producer's turn
@@ -92,13 +92,13 @@ final class AppendCall {
         return (kind == Kind.EVENTS || kind == Kind.TIMED_EVENTS) && expect.isAnything();
     }
 
-    /** The user's own envelopes may be an import, which only the stream's route takes. */
+    /** True if the call may go in a shared request. Envelopes that the user has encoded may be an import, which only the stream's own route accepts. */
     boolean mayShare() {
         return expect.isAnything()
                 && !(kind == Kind.BODY && contentType.toLowerCase(Locale.ROOT).contains(NewEvent.ENVELOPES));
     }
 
-    /** Hands the outcome to the caller. Runs no code of the user on this thread, because a log handler may append too. */
+    /** Passes the outcome to the caller. Runs no code of the user on this thread, because a log handler may append too. */
     void end() {
         if (sent == null) {
             turn.complete(false);
@@ -110,7 +110,7 @@ final class AppendCall {
         sent.end(appended, failure);
     }
 
-    /** The outcome, on the thread of a caller that waits. */
+    /** Returns the acknowledgement or throws the failure, on the thread of a waiting caller. */
     Appended result() {
         if (warning != null) {
             warning.run();

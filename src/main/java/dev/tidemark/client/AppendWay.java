@@ -13,20 +13,19 @@ import java.util.concurrent.Future;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The way of one producer's appends: to the client's URL, or in a spread stream to the owner of the producer's member.
+ * Routes one producer's appends: to the client's URL, or in a spread stream to the owner of the producer's member.
  *
- * <p>Seen from the client, the owner's address may be that of another server, which would store the events too. So an owner gets appends
- * only after it has shown the stream's generation. That check runs beside the appends, and none waits for it. Used in the producer's
- * turn.
+ * <p>From the client's network, the owner's address may lead to another server, which would store the events too. So an owner gets appends only after it has
+ * returned the stream's generation. That check runs in the background, and no append waits for it. Used only by the thread that has the producer's turn.
  */
 final class AppendWay {
-    /** Refusals that may be due to the address, and not to the append. */
+    /** Statuses of refusals that may be caused by the address, and not by the append. */
     private static final Set<Integer> OF_THE_ADDRESS = Set.of(401, 403, 404, 408, 421, 502, 503, 504);
 
-    /** An owner as an acknowledgement has named it. */
+    /** An owner that an acknowledgement has named. */
     private record Named(String url, String member, String generation) {}
 
-    /** An owner that has shown the generation. */
+    /** An owner that has returned the right generation. */
     private record Checked(Named named, Http node) {}
 
     private final Nodes nodes;
@@ -83,7 +82,7 @@ final class AppendWay {
         return appended;
     }
 
-    /** The owner to send to; null for the client's URL. Begins the check of an owner that is new. */
+    /** Returns the owner to send to; null for the client's URL. Starts the check of a newly named owner. */
     private @Nullable Http owner(Duration within) {
         Named wanted = named;
         Checked good = checked;

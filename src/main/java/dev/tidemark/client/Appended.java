@@ -8,7 +8,7 @@ import dev.tidemark.client.wire.JsonFields;
  * @param count number of events
  * @param first id of the first event in the order sent
  * @param last id of the last event in the order sent
- * @param cursor position behind all of them
+ * @param cursor position after all of these events
  * @param duplicate true if an earlier try had stored the events already; they are stored once
  */
 public record Appended(long count, String first, String last, String cursor, boolean duplicate) {

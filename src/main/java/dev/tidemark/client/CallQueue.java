@@ -9,11 +9,11 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Keeps the calls of one producer in order. One batch at a time has the <em>turn</em>, and with it the {@link ProducerState}. The calls that
- * come meanwhile form the next batch. Any thread.
+ * Keeps the calls of one producer in order. One batch at a time has the <em>turn</em>, which is the exclusive use of the {@link ProducerState}. The calls that
+ * come meanwhile form the next batch. Thread-safe.
  *
- * <p>A call that waits alone runs on its caller's thread. Other batches run on the client's threads, so that the interrupt of one caller
- * fails no other.
+ * <p>A blocking call that is alone in its batch runs on its caller's thread. Other batches run on the client's threads, so that interrupting one caller doesn't
+ * fail the others.
  */
 final class CallQueue {
     private final ProducerState state;
@@ -24,7 +24,7 @@ final class CallQueue {
     private final Deque<AppendCall> waiting = new ArrayDeque<>(2);
     private boolean taken;
 
-    /** The thread that works in the turn. It may come back through a retry predicate or a supplier of tokens. */
+    /** The thread that has the turn. That thread may call the producer again, from a retry predicate or a supplier of tokens. */
     private volatile @Nullable Thread holder;
 
     /** @param joins false for a call that must have a number of its own */
@@ -34,7 +34,7 @@ final class CallQueue {
         this.joins = joins;
     }
 
-    /** Queues a call, and begins it if no other has the turn. */
+    /** Queues a call, and starts it if no other call has the turn. */
     void add(AppendCall call) {
         synchronized (this) {
             waiting.add(call);
@@ -133,7 +133,7 @@ final class CallQueue {
         }
     }
 
-    /** True if the lanes take the batch. It then needs no thread, unless that try fails. */
+    /** Offers the batch for a shared request, and returns true if it was accepted. The batch then needs no thread, unless that try fails. */
     private boolean offer(AppendBatch batch) {
         Lanes.Part part = state.offer(batch);
         if (part != null) {

@@ -6,7 +6,7 @@ import java.util.LinkedHashMap;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
-/** The options of a {@link Worker}. Immutable: each method gives a changed copy. */
+/** The options of a {@link Worker}. Immutable: each method returns a changed copy. */
 public final class Consume {
     static final int EVENTS_MAX = 10_000;
     private static final int CONCURRENCY_MAX = 256;
@@ -36,17 +36,22 @@ public final class Consume {
         this.concurrency = concurrency;
     }
 
-    /** One event at a time, under a random name, until the worker is closed or the stream is finished. A new group begins with the earliest event. */
+    /**
+     * Returns the default options. The worker takes one event at a time under a random name, until it is closed or the stream is finished. A new group begins
+     * with the earliest event.
+     */
     public static Consume defaults() {
         return new Consume(null, 1, Map.of(), false, null, null, 1);
     }
 
-    /** Names the consumer. No other running worker of the group may have the name: a worker gives back what its name holds at its start. */
+    /**
+     * Names the consumer. No other running worker of the group may have this name, because a starting worker releases all events that are held under its name.
+     */
     public Consume as(String consumer) {
         return new Consume(consumer, max, settings, untilDone, timeout, waitMax, concurrency);
     }
 
-    /** Takes up to so many events at once, 1 to 10,000. They share one wait for the disk, and other workers can't have them meanwhile. */
+    /** Sets the most events of one take, 1 to 10,000. The events of a take share one wait for the disk, and other workers can't get them meanwhile. */
     public Consume max(int max) {
         if (max < 1 || max > EVENTS_MAX) {
             throw new IllegalArgumentException("max is " + max + "; allowed is 1 to " + EVENTS_MAX);
@@ -55,8 +60,8 @@ public final class Consume {
     }
 
     /**
-     * Runs so many calls of the handler side by side, 1 to 256. Each has its own consumer, thread and {@link #max}, so a group's order holds.
-     * The consumers are named {@code NAME}, {@code NAME-2} and so on. An error that ends one ends all.
+     * Sets the number of handler calls that run in parallel, 1 to 256. Each runs in a consumer with its own thread and its own {@link #max}, so a group's order
+     * still holds. The consumers are named {@code NAME}, {@code NAME-2} and so on. An error that ends one consumer ends them all.
      */
     public Consume concurrency(int concurrency) {
         if (concurrency < 1 || concurrency > CONCURRENCY_MAX) {
@@ -66,7 +71,7 @@ public final class Consume {
         return new Consume(consumer, max, settings, untilDone, timeout, waitMax, concurrency);
     }
 
-    /** The group's start and settings, as for {@link Group#create}. */
+    /** Sets the group's start and settings, as for {@link Group#create}. */
     public Consume settings(Map<String, ?> settings) {
         return new Consume(
                 consumer,
@@ -84,15 +89,15 @@ public final class Consume {
     }
 
     /**
-     * Limits the time for one event. {@link Handler#handle} then runs on a thread of its own, which is interrupted at the limit. The
-     * delivery fails with a {@link java.util.concurrent.TimeoutException}. A call that hasn't ended 3 s later is left running beside the next
-     * ones. With 16 such calls, the worker ends.
+     * Limits the time for one event. {@link Handler#handle} then runs on a thread of its own, which is interrupted at the limit. The delivery fails with a
+     * {@link java.util.concurrent.TimeoutException}. A call that hasn't ended 3 s later keeps running while the worker continues. The worker ends once 16 such
+     * calls are running.
      */
     public Consume timeout(Duration limit) {
         return new Consume(consumer, max, settings, untilDone, Tries.limit(limit), waitMax, concurrency);
     }
 
-    /** Waits only so long for a stream that doesn't exist, also with {@link #untilDone}. Then the worker ends with status 404. */
+    /** Limits the wait for a stream that doesn't exist, also with {@link #untilDone}. After this time the worker ends with status 404. */
     public Consume waiting(Duration atMost) {
         return new Consume(consumer, max, settings, untilDone, timeout, Tries.limit(atMost), concurrency);
     }

@@ -4,7 +4,7 @@ import java.util.Objects;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
-/** The token of a client: none, a fixed one, or one from a source that is asked again after a refusal. Any thread. */
+/** The token of a client: none, a fixed one, or one from a source that is asked again after a refusal. Thread-safe. */
 final class Credentials {
     static final String TOKEN = "[\\x21-\\x7e]+";
 
@@ -31,7 +31,7 @@ final class Credentials {
     }
 
     /**
-     * Replaces a token that the server has refused. Of many calls with the same token, only the first asks the source.
+     * Replaces a token that the server has refused. If several calls report the same token, only the first asks the source.
      *
      * @throws TidemarkException if the source fails
      */

@@ -11,17 +11,17 @@ public final class Erased {
         fields = JsonFields.of(response);
     }
 
-    /** The id of the last of the erased old events. */
+    /** The id up to which all of the stream's history is erased; empty if no history is erased. */
     public Optional<String> through() {
         return Optional.ofNullable(fields.text("erased_through"));
     }
 
-    /** True while files may still have the payloads. */
+    /** True while the server's files may still contain erased payloads. */
     public boolean isErasing() {
         return fields.isTrue("erasing");
     }
 
-    /** Names the collections that keep copies. */
+    /** The server's hint that names the collections with copies of the stream's events; empty if there is no hint. */
     public Optional<String> hint() {
         return Optional.ofNullable(fields.text("hint"));
     }

@@ -7,7 +7,7 @@ import java.util.Base64;
 import java.util.Optional;
 import java.util.OptionalLong;
 
-/** One event as a reader gets it. Immutable; any thread. */
+/** An event that was read from a stream. Immutable and thread-safe. */
 public final class Event {
     private final String id;
     private final String cursor;
@@ -23,11 +23,11 @@ public final class Event {
     private final byte[] json;
 
     /**
-     * Reads one event.
+     * Parses one event.
      *
      * @param fields the members of {@code json}
      * @param json the event as the server sent it; must not be changed afterwards
-     * @throws JsonFields.Malformed if it isn't an event
+     * @throws JsonFields.Malformed if the JSON isn't an event
      */
     Event(JsonFields fields, byte[] json) {
         this.json = json;
@@ -72,12 +72,12 @@ public final class Event {
         }
     }
 
-    /** The event id: {@code EVT} and 11 base62 digits. Ids sorted as texts are in the order of the stream. */
+    /** The event id: {@code EVT} and 11 base62 digits. Sorting ids as strings puts them in the stream's order. */
     public String id() {
         return id;
     }
 
-    /** The position behind this event, to resume with the next one. Opaque. */
+    /** An opaque position after this event. A read from this cursor resumes with the next event. */
     public String cursor() {
         return cursor;
     }
@@ -87,12 +87,12 @@ public final class Event {
         return at;
     }
 
-    /** How often a consumer group has given this event, this time included; 0 if it doesn't come from a group. */
+    /** The number of times that a consumer group has delivered this event, including this time; 0 if the event doesn't come from a group. */
     public long deliveries() {
         return deliveries;
     }
 
-    /** The time that the writer claimed, Unix milliseconds. */
+    /** The time that the writer claimed for the event, Unix milliseconds; empty if the writer claimed none. */
     public OptionalLong time() {
         return time;
     }
@@ -102,7 +102,7 @@ public final class Event {
         return contentType;
     }
 
-    /** True if events may still be sorted in before this one. */
+    /** True if the event's position in the order isn't final: other events may still be sorted in before it. */
     public boolean provisional() {
         return provisional;
     }
@@ -112,17 +112,17 @@ public final class Event {
         return late;
     }
 
-    /** True for the blank of an erased event, whose payload is gone. */
+    /** True if the event was erased. It keeps its id, but its payload is gone. */
     public boolean isErased() {
         return erased;
     }
 
-    /** True for the last event of a finished stream. Reads and tails give it. Subscribers and workers never get it as an event. */
+    /** True for the finish, the last event of a finished stream. Reads and tails return the finish. Subscribers and workers never get it as an event. */
     public boolean isFinish() {
         return finish;
     }
 
-    /** The reason with which the stream was finished; empty unless this {@link #isFinish}. */
+    /** The reason with which the stream was finished; empty unless {@link #isFinish} is true. */
     public Optional<String> finishReason() {
         return finish ? Optional.of(JsonFields.of(payload).text("reason", "")) : Optional.empty();
     }

@@ -7,22 +7,22 @@ import java.util.Arrays;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
-/** The beginning of an event's JSON, which the server always writes in one form: id, cursor, time, and the provisional mark. */
+/** Reads and rewrites the beginning of an event's JSON, which the server always writes in one form: id, cursor, time, and the provisional mark. */
 final class EventHead {
     private static final String MARK = ",\"provisional\":true";
     private static final Pattern HEAD =
             Pattern.compile("\\{\"id\":\"(\\w{14})\",\"cursor\":\"\\w+\",\"at\":(\\d+)(?:" + MARK + ")?");
-    /** More than the head of a member's event takes. */
+    /** An upper bound for the length of the head of a member's event. */
     private static final int BYTES_MAX = 160;
 
     private EventHead() {}
 
-    /** The number of an event's id. */
+    /** Returns an event's id as a number. */
     static long id(byte[] json) {
         return Ids.number(of(json).group(1));
     }
 
-    /** The event with another cursor and mark. All other bytes stay. */
+    /** Returns the event with another cursor and provisional mark. All other bytes stay. */
     static Event rewritten(byte[] json, String cursor, boolean provisional) {
         Matcher old = of(json);
         byte[] head = ("{\"id\":\"" + old.group(1) + "\",\"cursor\":\"" + cursor + "\",\"at\":" + old.group(2)

@@ -15,12 +15,12 @@ import java.util.stream.StreamSupport;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A range that is being read. Events are taken from the connection only as the caller asks for them. So memory stays flat however long the
- * range is, and a slow reader slows the server down. Close the reader if you don't read to the end. One thread.
+ * An iterator over the events of a range. Events are read from the connection only as the caller asks for them. So memory use doesn't grow with the range, and
+ * a slow reader slows the server down. Close the reader if you don't read to the end. Not thread-safe.
  *
- * <p>{@link #hasNext} and {@link #next} wait for the server. They throw {@link TidemarkException} if the answer was cut off ({@code cut},
- * {@code connection_lost}), if the server marked the answer as incomplete ({@code incomplete}), or if events are missing and the range
- * doesn't accept gaps ({@code gap}). {@link #cursor} then gives the position at which a new read can continue.
+ * <p>{@link #hasNext} and {@link #next} wait for the server. They throw {@link TidemarkException} if the response was cut off ({@code cut}, {@code
+ * connection_lost}), if the server marked the response as incomplete ({@code incomplete}), or if events are missing and the range doesn't accept gaps ({@code
+ * gap}). {@link #cursor} then returns the position at which a new read can continue.
  */
 public final class EventReader implements Iterator<Event>, AutoCloseable {
     private static final int LINE_BYTES_MAX = 256 << 20;
@@ -69,7 +69,7 @@ public final class EventReader implements Iterator<Event>, AutoCloseable {
         return e;
     }
 
-    /** The event on the line; null for a line of another kind. */
+    /** Handles one line of the response. Returns its event; null for a line of another kind. */
     private @Nullable Event take(byte @Nullable [] line) {
         if (line == null) {
             throw TidemarkException.of(
@@ -118,21 +118,24 @@ public final class EventReader implements Iterator<Event>, AutoCloseable {
     }
 
     /**
-     * The position behind the last event that {@link #next} returned, or behind the whole range once that has ended. With a filter, it also
-     * moves past events that the server has searched in vain. Null before either has happened.
+     * The position after the last event that {@link #next} returned, or after the whole range once that has ended. With a filter, the cursor also moves past
+     * events that didn't match. Null until the first position is known.
      */
     public @Nullable String cursor() {
         return cursor;
     }
 
-    /** The {@link Tail#next} of {@link ReadRange#newest} with a filter, once the read has failed as {@code incomplete}. Otherwise null. */
+    /**
+     * The cursor at which the search of a filter stopped early, as in {@link Tail#next}. Set once a read of {@link ReadRange#newest} has failed as {@code
+     * incomplete}; otherwise null.
+     */
     public @Nullable String stoppedAt() {
         return stoppedAt;
     }
 
     /**
-     * The number of events that a filter has left out after it met a value of another type, such as {@code "5"} in {@code @.n > 1}. Known once the
-     * range has ended.
+     * The number of events that a filter has left out because it met a value of another type, such as {@code "5"} in {@code @.n > 1}. Known once the range has
+     * ended.
      */
     public long incomparable() {
         return incomparable;
@@ -143,7 +146,7 @@ public final class EventReader implements Iterator<Event>, AutoCloseable {
         return searched == null ? 0 : JsonFields.of(searched).number("incomparable", 0);
     }
 
-    /** False if {@link #hasNext} would first have to wait for the server. That is the time to flush an output. */
+    /** False if {@link #hasNext} would have to wait for the server. That is a good moment to flush buffered output. */
     public boolean ready() {
         try {
             return next != null || ended || failure != null || lines.ready();
@@ -152,7 +155,7 @@ public final class EventReader implements Iterator<Event>, AutoCloseable {
         }
     }
 
-    /** The members of a spread stream that didn't answer, once the read has failed as {@code incomplete}. Otherwise empty. */
+    /** The members of a spread stream that didn't respond, once the read has failed as {@code incomplete}. Otherwise empty. */
     public List<Integer> missingMembers() {
         return missingMembers;
     }
@@ -167,7 +170,7 @@ public final class EventReader implements Iterator<Event>, AutoCloseable {
         return StreamSupport.stream(rest, false).onClose(this::close);
     }
 
-    /** Ends the connection of a range that wasn't read to its end. May be called more than once. */
+    /** Closes the reader, and its connection if the range wasn't read to the end. May be called more than once. */
     @Override
     public void close() {
         try {

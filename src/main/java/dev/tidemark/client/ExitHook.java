@@ -1,6 +1,6 @@
 package dev.tidemark.client;
 
-/** A step that runs if the program exits before {@link #remove}. Any thread. */
+/** A shutdown hook that runs if the program exits before {@link #remove} is called. Thread-safe. */
 final class ExitHook {
     private final Thread thread;
 
@@ -18,7 +18,7 @@ final class ExitHook {
         try {
             change.run();
         } catch (IllegalStateException exiting) {
-            // The hooks run already.
+            // The JVM is shutting down already.
         }
     }
 }

@@ -4,8 +4,8 @@ import java.net.http.HttpRequest;
 import java.util.Map;
 
 /**
- * The condition of an append. If it doesn't hold, the append fails with status 412, and {@link TidemarkException#field field("cursor")} has
- * the stream's end. Streams with stripes, members or an acceptance window refuse conditions. Immutable; any thread.
+ * The condition of an append. If the condition doesn't hold, the append fails with status 412, and {@link TidemarkException#field field("cursor")} returns the
+ * stream's end. Streams with stripes, members or an acceptance window refuse conditions. Immutable and thread-safe.
  */
 public final class Expect {
     private static final Expect ANYTHING = new Expect(Map.of());
@@ -21,12 +21,12 @@ public final class Expect {
         return ANYTHING;
     }
 
-    /** The stream has no events, or doesn't exist. */
+    /** Requires that the stream has no events, or doesn't exist. */
     public static Expect empty() {
         return new Expect(Map.of("If-None-Match", "*"));
     }
 
-    /** The stream ends at this event id or cursor. */
+    /** Requires that the stream ends at this event id or cursor. */
     public static Expect last(String position) {
         if (!position.matches("[\\w-]{1,2000}")) {
             throw new IllegalArgumentException("a position is a cursor or an id");
@@ -34,7 +34,10 @@ public final class Expect {
         return new Expect(Map.of("If-Match", '"' + position + '"'));
     }
 
-    /** The condition that no other writer comes between that append and the next one. {@link #anything} stays as it is. */
+    /**
+     * Returns the condition for the next append: no other writer has appended since {@code appended}. Called on {@link #anything}, this returns {@link
+     * #anything}.
+     */
     public Expect after(Appended appended) {
         return isAnything() ? this : last(appended.cursor());
     }
@@ -43,7 +46,7 @@ public final class Expect {
         return headers.isEmpty();
     }
 
-    /** The request with this condition. The given one isn't changed. */
+    /** Returns the request with this condition's headers. The argument isn't changed. */
     HttpRequest.Builder on(HttpRequest.Builder request) {
         HttpRequest.Builder conditional = isAnything() ? request : request.copy();
         headers.forEach(conditional::header);

@@ -18,17 +18,17 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Warns of the failures of {@link Producer#send} that the program doesn't look at. The first ones of a stream are logged after a second or
- * two. Further ones wait for a line that all streams share, once a minute. Any thread.
+ * Logs the failures of {@link Producer#send} that the program ignores. A stream's first failures are logged after a second or two. Further ones are summed up
+ * once a minute, in one line for all streams. Thread-safe.
  */
 final class FailureLog {
-    /** Time that the program has to look at a failure. */
+    /** Time that the program has to check a failed future, before the failure is logged. */
     private static final long GRACE_NS = TimeUnit.SECONDS.toNanos(1);
 
     private static final long REPEAT_NS = TimeUnit.MINUTES.toNanos(1);
-    /** Beyond this number, the oldest failure loses the rest of its grace. */
+    /** Most failures in their grace time. Beyond this number, the grace of the oldest one ends early. */
     private static final int FRESH_MAX = 100_000;
-    /** The failures of further streams are only counted. */
+    /** Most streams whose failures are recorded by name. The failures of further streams are only counted. */
     private static final int STREAMS_MAX = 10_000;
 
     private static final int STREAMS_SHOWN_MAX = 5;
@@ -65,7 +65,7 @@ final class FailureLog {
 
     private long minuteBeganNs;
     private boolean isWarning;
-    /** Null while nothing waits, and no tick is planned. */
+    /** Prints the remaining failures at exit. Null while no failure waits, and no tick is scheduled. */
     private @Nullable ExitHook atExit;
 
     FailureLog() {
@@ -81,7 +81,7 @@ final class FailureLog {
         this.warn = warn;
     }
 
-    /** True within a warning. The sends of a log handler aren't logged, or each warning would cause the next. */
+    /** True while this thread logs a warning. Failed sends of a log handler aren't logged, or each warning would cause the next. */
     static boolean isWriting() {
         return WRITING.get();
     }
@@ -105,7 +105,7 @@ final class FailureLog {
                         .anyMatch(failure -> !warned.contains(failure.stream) && failure.isUnseen.getAsBoolean());
     }
 
-    /** Writes all that waits to standard error, because the loggers shut down with the program. */
+    /** Writes all waiting failures to standard error, because the loggers shut down with the program. */
     synchronized void writeRest() {
         while (!fresh.isEmpty()) {
             count(fresh.remove());
@@ -167,9 +167,9 @@ final class FailureLog {
         }
     }
 
-    /** Null if nothing is due. */
+    /** Builds the warning for the failures that are due, and forgets them. Returns null if none is due. */
     private @Nullable String takeLine(boolean withRepeats) {
-        // A flush has raised these, or the program has caught up with its futures.
+        // A flush has thrown these failures, or the program has checked their futures by now.
         counts.values().removeIf(count -> !count.first.isUnseen.getAsBoolean() && !count.last.isUnseen.getAsBoolean());
         List<Count> due = new ArrayList<>(counts.values());
         due.removeIf(count -> !withRepeats && warned.contains(count.first.stream));

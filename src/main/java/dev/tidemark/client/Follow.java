@@ -7,7 +7,7 @@ import java.util.Map;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
-/** The start of a subscription and its options. Immutable; any thread. */
+/** The start of a subscription and its options. Immutable and thread-safe: each method returns a changed copy. */
 public final class Follow {
     private static final int HEARTBEAT_SECONDS = 15;
     private static final int HEARTBEAT_SECONDS_MAX = 60;
@@ -18,7 +18,7 @@ public final class Follow {
         ARCHIVE,
         /** The subscriber jumps to the tail; a gap {@code skipped} reports the events that were left out. */
         SKIP,
-        /** The server closes the connection. The client connects again, behind the last event that the subscriber took. */
+        /** The server closes the connection. The client reconnects, and resumes after the last event that the subscriber received. */
         CLOSE
     }
 
@@ -40,7 +40,7 @@ public final class Follow {
         return new Follow(Map.of(name, value), Map.of(), HEARTBEAT_SECONDS, null);
     }
 
-    /** Starts behind a cursor or event id, with the next event. */
+    /** Starts with the first event after a cursor or an event id. */
     public static Follow after(String position) {
         if (position.isEmpty()) {
             throw new IllegalArgumentException("a position is a cursor or an id");
@@ -82,8 +82,8 @@ public final class Follow {
     }
 
     /**
-     * Leaves only events whose payload matches. {@link #tail} then counts matches: see {@link Subscriber#tailIncomplete}. The
-     * subscription's cursor also moves past events that don't match.
+     * Delivers only events whose payload matches. {@link #tail} then counts matches: see {@link Subscriber#tailIncomplete}. The subscription's cursor also
+     * moves past events that don't match.
      *
      * @param condition as for {@link ReadRange#filter}
      */
@@ -92,8 +92,8 @@ public final class Follow {
     }
 
     /**
-     * Waits for a stream that doesn't exist, and then begins with its first event. Without this, the subscription ends with status 404. So
-     * does one that starts {@link #after} a position, because that stream is gone.
+     * Waits for a stream that doesn't exist, and then begins with its first event. Without this option, such a subscription ends with status 404. A
+     * subscription that starts {@link #after} a position gets the 404 even with this option, because the stream of that position is gone.
      */
     public Follow waiting() {
         return with("wait", "true");
@@ -113,8 +113,8 @@ public final class Follow {
     }
 
     /**
-     * Sets the time of silence after which the server sends a heartbeat. If nothing comes for twice this time plus 5 s, the client takes
-     * the connection for dead and makes a new one.
+     * Sets the time of silence after which the server sends a heartbeat. If nothing comes for twice this time plus 5 s, the client considers the connection
+     * dead, and reconnects.
      *
      * @param seconds 1 to 60; 15 by default
      */
@@ -125,7 +125,7 @@ public final class Follow {
         return new Follow(start, query, seconds, waitMax);
     }
 
-    /** The query parameters of a connection that starts behind {@code cursor}, or at the chosen start if the cursor is empty. */
+    /** The query parameters of a connection that starts after {@code cursor}, or at the chosen start if the cursor is empty. */
     Map<String, String> query(String cursor) {
         Map<String, String> all = new LinkedHashMap<>(cursor.isEmpty() ? start : Map.of("after", cursor));
         all.putAll(query);

@@ -10,9 +10,12 @@ import java.util.Locale;
 import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
-/** Makes the event streams of a follower, one after the other, and sorts their failures. One thread, except for {@link #cut}. */
+/**
+ * Opens the Server-Sent Events connections of a subscription, one after the other, and decides which failures are worth a retry. Used by one thread, except for
+ * {@link #cut}.
+ */
 final class FollowConnection {
-    /** Renewals of a token in a row. A new token may expire during an outage, before its first use. */
+    /** Most renewals of a token in a row. One isn't enough, because a new token may expire during an outage, before its first use. */
     private static final int RENEWALS_MAX = 2;
 
     private static final long HEAD_MS_MAX = 10_000;
@@ -40,7 +43,7 @@ final class FollowConnection {
         this.isClosed = isClosed;
     }
 
-    /** Ends the present connection. */
+    /** Closes the current connection. Any thread. */
     void cut() {
         Inbox open = inbox;
         if (open != null) {
@@ -54,7 +57,7 @@ final class FollowConnection {
      */
     @Nullable
     TidemarkException once(HttpRequest.Builder request, long silenceMsMax, Receiver receiver) throws Exception {
-        // The head comes with the first message. A busy server may take as long for that one as for any other.
+        // The response's head comes with the first message, for which a busy server may take as long as for any other.
         Inbox answer = new Inbox(Math.max(HEAD_MS_MAX, silenceMsMax), silenceMsMax);
         inbox = answer;
         if (isClosed.getAsBoolean()) {
@@ -113,7 +116,7 @@ final class FollowConnection {
         return null;
     }
 
-    /** The failure if the answer isn't an event stream, else null. */
+    /** Waits for the response's head. Returns the failure if the response isn't an event stream, else null. */
     private @Nullable TidemarkException refusal(Inbox answer) throws IOException {
         ResponseInfo head = answer.head();
         if (head == null) {
@@ -126,8 +129,8 @@ final class FollowConnection {
         if (contentType.toLowerCase(Locale.ROOT).startsWith(Http.EVENT_STREAM)) {
             return null;
         }
-        // Usually a wrong address, so the user should see it at once. But if Tidemark was here before, something in
-        // between answered, such as the sign-in page of a network. That goes away again, so retry.
+        // The cause is usually a wrong address, which the user should see at once. But if Tidemark has responded here before, this response came from something
+        // in between, such as a network's sign-in page. That is temporary, so retry.
         return TidemarkException.of(
                 TidemarkException.NOT_UNDERSTOOD,
                 "what answered at " + http + " isn't Tidemark: it sent "
@@ -136,7 +139,7 @@ final class FollowConnection {
                 null);
     }
 
-    /** Returns an error that may pass; throws any other. */
+    /** Returns the error if a retry may help, and otherwise throws it. Renews a refused token first. */
     private TidemarkException unlessFinal(TidemarkException error) {
         if (error.status() == 401 && http.credentials.isRenewable() && refusals++ < RENEWALS_MAX) {
             try {

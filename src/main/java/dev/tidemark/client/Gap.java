@@ -4,12 +4,12 @@ import dev.tidemark.client.wire.JsonFields;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Events that can't be given any more.
+ * A report of missing events, which the server can't deliver.
  *
  * @param from id of the first missing position; null if unknown
  * @param to id of the last missing position; null if unknown
- * @param reason {@code expired} (pruned), {@code lost}, {@code skipped} (the subscriber was too slow and had chosen
- *     {@link Follow.Slow#SKIP}), {@code damaged} or {@code reset}
+ * @param reason {@code expired} (pruned), {@code lost}, {@code skipped} (the subscriber was too slow and had chosen {@link Follow.Slow#SKIP}), {@code damaged}
+ *     or {@code reset}
  * @param earliest id of the oldest event that still exists; null if the server doesn't name it
  * @param events number of missing events; 0 if the server doesn't know it exactly
  * @param member the member of a spread stream whose events are missing; {@link #NO_MEMBER} if the gap isn't that of one member
@@ -24,12 +24,12 @@ public record Gap(
     /** The {@link #member} of a gap in the whole stream. */
     public static final int NO_MEMBER = -1;
 
-    /** A gap in the whole stream. */
+    /** Creates a gap in the whole stream. */
     public Gap(@Nullable String from, @Nullable String to, String reason, @Nullable String earliest, long events) {
         this(from, to, reason, earliest, events, NO_MEMBER);
     }
 
-    /** A gap whose size isn't known. */
+    /** Creates a gap of unknown size in the whole stream. */
     public Gap(@Nullable String from, @Nullable String to, String reason, @Nullable String earliest) {
         this(from, to, reason, earliest, 0);
     }

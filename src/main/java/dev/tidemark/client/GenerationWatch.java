@@ -6,7 +6,7 @@ import java.util.Objects;
 import java.util.function.Consumer;
 import java.util.function.Function;
 
-/** Notices that a producer's stream has expired or was deleted between two appends. Used in the producer's turn. */
+/** Detects that a producer's stream has expired or was deleted between two appends. Used only by the thread that has the producer's turn. */
 final class GenerationWatch {
     private final String gone;
 
@@ -28,8 +28,8 @@ final class GenerationWatch {
     }
 
     /**
-     * Makes one try of an append. A producer that must fail expects its own last event, because such an append never creates a stream. If the
-     * refusal shows that the stream is still there, the append goes without that condition.
+     * Makes one try of an append. With {@link Producer#failIfRecreated}, the append gets the condition that the stream ends at the producer's last event,
+     * because such an append never creates a stream. If a refusal shows that the stream still exists, the append is sent again without that condition.
      */
     Acknowledgement send(Expect expect, Function<Expect, Acknowledgement> send) {
         if (failed) {
@@ -52,7 +52,7 @@ final class GenerationWatch {
         }
     }
 
-    /** Compares an acknowledgement with the one before. */
+    /** Compares an acknowledgement's generation with the previous one's, and warns or throws if they differ. */
     void acknowledged(Appended appended, Consumer<String> warn) {
         boolean recreated = !cursor.isEmpty() && isOther(appended.cursor());
         cursor = appended.cursor();

@@ -15,44 +15,45 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The verbs of one consumer group, which may not exist yet. {@link TidemarkClient#consume} puts them together. Any thread. Calls wait, are
- * retried and fail like those of {@link TidemarkClient}. A call takes at most 10,000 ids.
+ * The operations on one consumer group, which may not exist yet. {@link TidemarkClient#consume} combines them into a worker. Thread-safe. Calls block, are
+ * retried and fail like those of {@link TidemarkClient}. A call accepts at most 10,000 ids.
  */
 public final class Group {
     /**
-     * The answer to a take.
+     * The response to a take.
      *
      * @param events the due ones by id, then the new ones
      * @param gaps the missing events that the group has passed with this take
      * @param more true if a filter hasn't reached the stream's end yet, so that the next take may find events at once
-     * @param finished true if the stream is finished, and the group has nothing left to give and nothing pending. Such a take doesn't wait
+     * @param finished true if the stream is finished, and the group has nothing left to deliver and nothing pending. Such a take doesn't wait
      */
     public record Taken(List<Event> events, List<Gap> gaps, boolean more, boolean finished) {
-        /** An answer for a stream that isn't finished. */
+        /** Creates a response for a stream that isn't finished. */
         public Taken(List<Event> events, List<Gap> gaps, boolean more) {
             this(events, gaps, more, false);
         }
     }
 
     /**
-     * The answer to a verb. After a lost answer, the retry may find that the first try has done the work, and count less.
+     * The result of an operation on pending events or dead letters. If a response is lost, the retry may find that the first try has done the work, and report
+     * a lower count.
      *
-     * @param count number of events that the verb has applied to
+     * @param count number of events that the operation has applied to
      * @param ignored the other ids, such as those that another consumer holds by now
      */
     public record Settled(int count, List<String> ignored) {}
 
     /**
-     * An event that was given out, and isn't acknowledged.
+     * A pending event or a dead letter.
      *
      * @param state {@code held}, {@code delayed}, {@code due}, {@code dead}, {@code scheduled}, or {@code waiting} for an earlier event of its key
-     * @param consumer the one that has got the event last
-     * @param reason for a dead letter: the consumer's words, {@code rejected}, {@code due_at} or {@code max_deliveries}; else empty
+     * @param consumer the consumer that received the event last
+     * @param reason for a dead letter: the consumer's own text, {@code rejected}, {@code due_at} or {@code max_deliveries}; else empty
      */
     public record Pending(String id, String state, String consumer, long deliveries, long idleMs, String reason) {}
 
     /**
-     * Up to 1,000 pending events or dead letters, by id.
+     * A page of up to 1,000 pending events or dead letters, sorted by id.
      *
      * @param next the id after which the next page begins; null for the last page
      */
@@ -68,15 +69,15 @@ public final class Group {
         this.tries = tries;
         this.stream = stream;
         this.name = name;
-        var unused = request(); // throws at once if a name is impossible
+        var unused = request(); // throws at once if a name is invalid
     }
 
-    /** The same group, with one try for each call. */
+    /** Returns a view of this group whose calls are never retried. */
     Group tryingOnce() {
         return new Group(http, tries.once(), stream, name);
     }
 
-    /** The same group, with one try of at most this time for each call. */
+    /** Returns a view of this group whose calls get one try of at most this time. */
     Group tryingOnce(Duration within) {
         return new Group(http, tries.once(within), stream, name);
     }
@@ -88,17 +89,18 @@ public final class Group {
     // ---- the group
 
     /**
-     * Creates the group. If it exists, the right {@code manage} merges the settings into its own; any other token gets 403 if they differ.
+     * Creates the group. If the group exists, a token with the right {@code manage} merges the settings into the group's. Any other token gets 403 if the
+     * settings differ.
      *
-     * @param settings by name, such as {@code "ack_wait", "5m"}: strings, whole numbers and booleans, or null for the default.
-     *     {@code "after"} is the start, and counts only at creation
-     * @return true if this call created the group; false if there was one already, perhaps from an earlier try whose answer was lost
+     * @param settings by name, such as {@code "ack_wait", "5m"}: strings, whole numbers and booleans, or null for the default. {@code "after"} is the start,
+     *     and counts only at creation
+     * @return true if this call created the group; false if there was one already, perhaps from an earlier try whose response was lost
      */
     public boolean create(Map<String, ?> settings) {
         return put(settings).statusCode() == 201;
     }
 
-    /** The same as {@link #create}, giving the group. */
+    /** Like {@link #create}, but returns the group's state. */
     GroupInfo join(Map<String, ?> settings) {
         return read(put(settings), GroupInfo::of);
     }
@@ -107,18 +109,18 @@ public final class Group {
         return call(withBody(request(), "PUT", settings), Duration.ZERO);
     }
 
-    /** Settings, position, counts and consumers. */
+    /** Returns the group's settings, position, counts and consumers. */
     public GroupInfo show() {
         return read(call(request(), Duration.ZERO), GroupInfo::of);
     }
 
-    /** The same as {@link #show}, with the state of the pending events. */
+    /** Like {@link #show}, but also returns the state of the pending events. */
     public GroupStatus status() {
         return read(call(request(), Duration.ZERO), GroupStatus::new);
     }
 
     /**
-     * Sets the position. Pending events stay. Needs the right {@code manage}.
+     * Sets the group's position. Pending events stay. Needs the right {@code manage}.
      *
      * @param after {@code earliest}, {@code latest}, a cursor or an id
      */
@@ -140,7 +142,7 @@ public final class Group {
     // ---- events
 
     /**
-     * Takes due events, then new ones. If an answer is lost, its events come again after the group's {@code ack_wait}.
+     * Takes due events, then new ones. If a response is lost, its events are delivered again after the group's {@code ack_wait}.
      *
      * @param max most events, 1 to 10,000
      * @param wait longest wait for the first event, at most 30 s
@@ -163,17 +165,17 @@ public final class Group {
                         fields.isTrue("finished")));
     }
 
-    /** Forgets pending events or dead letters, whoever holds them. */
+    /** Acknowledges pending events or dead letters, whichever consumer holds them. The group then forgets these events. */
     public Settled ack(List<String> ids) {
         return settle("ack", Map.of("ids", ids));
     }
 
-    /** Gives held events back. They are due after 1 s, doubled with each delivery up to 5 minutes. */
+    /** Releases held events for another delivery. They are due after a delay of 1 s, which doubles with each delivery up to 5 minutes. */
     public Settled release(String consumer, List<String> ids) {
         return settle("release", Map.of("consumer", consumer, "ids", ids));
     }
 
-    /** Gives held events back. They are due after the delay, which is at most 7 days. */
+    /** Releases held events for another delivery. They are due after the delay, which is at most 7 days. */
     public Settled release(String consumer, List<String> ids, Duration delay) {
         return settle("release", Map.of("consumer", consumer, "ids", ids, "delay", written(delay)));
     }
@@ -187,14 +189,14 @@ public final class Group {
         return settle("release", Map.of("consumer", consumer, "ids", ids, "reason", Reasons.plain(reason)));
     }
 
-    /** Gives back held events on which no work has begun. They are due at once, and their delivery doesn't count. */
+    /** Releases held events on which no work has begun. They are due at once, and their delivery doesn't count. */
     public Settled releaseUntried(String consumer, List<String> ids) {
         return settle("release", Map.of("consumer", consumer, "ids", ids, "untried", true));
     }
 
     /**
-     * Schedules held events for the end of the delay, which is at most 366 days. Their delivery doesn't count, and they take no place in
-     * {@code max_pending}. They keep their turn, so their key or their ordered group waits.
+     * Schedules held events for the end of the delay, which is at most 366 days. Their delivery doesn't count, and they don't count against {@code
+     * max_pending}. They keep their position in the order, so later events of their key, or of an ordered group, wait for them.
      */
     public Settled postpone(String consumer, List<String> ids, Duration delay) {
         return settle("postpone", Map.of("consumer", consumer, "ids", ids, "delay", written(delay)));
@@ -206,21 +208,21 @@ public final class Group {
     }
 
     /**
-     * Ends a consumer's waiting takes, and gives back all that it holds as {@link #releaseUntried untried}.
+     * Ends a consumer's waiting takes, and releases all events that it holds as {@link #releaseUntried untried}.
      *
-     * @param forget true to remove its name from the group's consumers
+     * @param forget true to remove the consumer's name from the group's consumers
      */
     public void leave(String consumer, boolean forget) {
         var unused = post("leave", Map.of("consumer", consumer, "forget", forget), Duration.ZERO);
     }
 
-    /** Starts {@code ack_wait} again for held events. */
+    /** Restarts {@code ack_wait} for held events, so that the consumer keeps them longer. */
     public Settled extend(String consumer, List<String> ids) {
         return settle("extend", Map.of("consumer", consumer, "ids", ids));
     }
 
     /**
-     * Makes held events dead letters.
+     * Turns held events into dead letters.
      *
      * @param reason at most 200 bytes without control characters; may be empty
      */
@@ -239,7 +241,7 @@ public final class Group {
     }
 
     /**
-     * Retries dead letters, and also ends the delay of released events, which keep their count. Needs the right {@code manage}.
+     * Retries dead letters, and also ends the delay of released events, which keep their delivery count. Needs the right {@code manage}.
      *
      * @param ids null for all
      */
@@ -248,9 +250,9 @@ public final class Group {
     }
 
     /**
-     * Lists pending events.
+     * Lists one page of pending events.
      *
-     * @param consumer null for those of all
+     * @param consumer null for the events of all consumers
      * @param after {@link Page#next} of the page before; null for the first page
      */
     public Page pending(@Nullable String consumer, @Nullable String after) {
@@ -262,12 +264,12 @@ public final class Group {
         return page(Map.of("dead", "true"), after);
     }
 
-    /** All pending events by id, with their last failures. Pages are fetched as they are reached. */
+    /** Lists all pending events by id, with their last failures. Pages are fetched as they are reached. */
     public Stream<PendingEvent> pendingEvents() {
         return all(Map.of());
     }
 
-    /** All dead letters, like {@link #pendingEvents}. */
+    /** Lists all dead letters, like {@link #pendingEvents}. */
     public Stream<PendingEvent> deadLetters() {
         return all(Map.of("dead", "true"));
     }

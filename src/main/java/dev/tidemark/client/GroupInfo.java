@@ -10,15 +10,15 @@ import java.util.OptionalLong;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A consumer group at one moment.
+ * The state of a consumer group at one moment.
  *
  * @param settings by name, as text; without {@code filter} if there is none
- * @param position id of the last event that was given out or passed; null before the first
- * @param missed events that were gone; a gap of unknown size counts as one
+ * @param position id of the last event that was delivered or passed; null before the first
+ * @param missed number of events that were gone before the group could deliver them; a gap of unknown size counts as one
  * @param behind number of events above the position, if the server knows it
  * @param behindMs age of the oldest event above the position, if the server knows it; 0 if there is none
  * @param consumers by name; empty in a list of groups
- * @param trouble the reason why takes give nothing new; empty if nothing is wrong
+ * @param trouble the reason why takes return nothing new; empty if nothing is wrong
  */
 public record GroupInfo(
         String name,
@@ -34,10 +34,15 @@ public record GroupInfo(
         List<Consumer> consumers,
         String trouble) {
 
-    /** @param idleMs time since its last call */
+    /**
+     * A consumer of the group.
+     *
+     * @param pending number of its pending events
+     * @param idleMs time since its last call
+     */
     public record Consumer(String name, long pending, long idleMs) {}
 
-    /** The path of the key whose events are delivered one after the other; empty if the group has none. */
+    /** The setting {@code order_key}: the path of the key whose events are delivered one after the other. Empty if the group has none. */
     public Optional<String> orderKey() {
         return Optional.ofNullable(settings.get("order_key"));
     }

@@ -3,7 +3,7 @@ package dev.tidemark.client;
 import dev.tidemark.client.wire.JsonFields;
 import java.util.OptionalLong;
 
-/** A consumer group with the state of its pending events. Immutable; any thread. */
+/** A consumer group with the state of its pending events. Immutable and thread-safe. */
 public final class GroupStatus {
     private final GroupInfo info;
     private final long waiting;
@@ -19,7 +19,7 @@ public final class GroupStatus {
         oldestPendingMs = GroupInfo.optional(fields, "oldest_pending_ms");
     }
 
-    /** Settings, position, counts and consumers. */
+    /** The group's settings, position, counts and consumers. */
     public GroupInfo info() {
         return info;
     }

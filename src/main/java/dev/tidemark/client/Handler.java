@@ -5,18 +5,21 @@ import java.time.Duration;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Works on the events that a {@link Worker} takes. All methods are called on the worker's own thread, one call after the other. If another
- * method than {@link #handle} throws, the worker ends with {@link TidemarkException#SUBSCRIBER_FAILED}, and gives back what it holds.
- * With {@link Consume#timeout}, {@link #handle} runs on other threads. With {@link Consume#concurrency}, each consumer calls from its own
- * thread, side by side; {@link #onFinish} and {@link #ended} are still called once.
+ * Processes the events that a {@link Worker} takes. All methods are called on the worker's own thread, one at a time. If a method other than {@link #handle}
+ * throws, the worker releases its events, and ends with {@link TidemarkException#SUBSCRIBER_FAILED}.
+ *
+ * <p>With {@link Consume#timeout}, {@link #handle} runs on other threads. With {@link Consume#concurrency}, the consumers call in parallel, each from its own
+ * thread; {@link #onFinish} and {@link #ended} are still called once.
  */
 @FunctionalInterface
 public interface Handler {
 
     /**
-     * Works on one event, for as long as that takes. Returning acknowledges the event. An exception releases it, so that it comes again
-     * after a growing delay. A {@link Rejection} makes it a dead letter at once. An event may come more than once. The exception's
-     * message is kept as the event's {@link PendingEvent#lastFailure}. A {@link Postponement} schedules the event, and is no failure.
+     * Processes one event, for as long as that takes. Returning acknowledges the event. An event may be delivered more than once.
+     *
+     * <p>An exception releases the event, which is delivered again after a growing delay. The exception's message becomes the event's {@link
+     * PendingEvent#lastFailure}. A {@link Rejection} makes the event a dead letter at once. A {@link Postponement} schedules the event for later, and isn't a
+     * failure.
      */
     void handle(Event event) throws Exception;
 
@@ -30,7 +33,7 @@ public interface Handler {
         warn("event " + event.id() + " is a dead letter", null);
     }
 
-    /** Reports that the group has passed missing events. Only one of its consumers is told. By default this is logged. */
+    /** Reports that the group has passed missing events. Only one of the group's consumers gets this report. By default this is logged. */
     default void gap(Gap gap) throws Exception {
         warn("a group has missed the events from " + gap.from() + " to " + gap.to() + " (" + gap.reason() + ")", null);
     }
@@ -43,7 +46,7 @@ public interface Handler {
     /** Reports that the stream is finished, and that each of its events is acknowledged or dead. The worker then ends without a failure. */
     default void onFinish() throws Exception {}
 
-    /** Reports that the server has answered for the first time, or again after {@link #disconnected}. */
+    /** Reports that the server has responded for the first time, or again after {@link #disconnected}. */
     default void connected() throws Exception {}
 
     /**

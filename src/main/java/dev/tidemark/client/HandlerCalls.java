@@ -10,7 +10,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import org.jspecify.annotations.Nullable;
 
-/** Calls a worker's handler. With a time limit, each call has a thread of its own, because a call may ignore its interrupt. */
+/** Calls a worker's handler. With a time limit, each call gets a thread of its own, because a handler may ignore an interrupt. */
 final class HandlerCalls {
     /** Time for an interrupted call to end, before its event is released. */
     private static final long GRACE_MS = 3_000;
@@ -19,7 +19,7 @@ final class HandlerCalls {
 
     private final Handler handler;
     private final @Nullable Duration limit;
-    /** Written by the worker's thread, read by any. */
+    /** The threads of calls with a time limit. Written by the worker's thread, read by any. */
     private final Set<Thread> running = ConcurrentHashMap.newKeySet();
 
     HandlerCalls(Handler handler, @Nullable Duration limit) {
@@ -43,7 +43,7 @@ final class HandlerCalls {
                         && frame.getMethodName().equals("exit"));
     }
 
-    /** Throws the handler's exception, or {@link TimeoutException} at the limit. */
+    /** Calls the handler. Throws the handler's exception, or {@link TimeoutException} at the time limit. */
     void handle(Event event) throws Exception {
         if (limit == null) {
             handler.handle(event);

@@ -22,7 +22,7 @@ final class HeadWait {
 
     private HeadWait() {}
 
-    /** Ends and fails as {@link HttpClient#send} does. The request has no timeout. */
+    /** Returns and fails like {@link HttpClient#send}. The request must have no timeout of its own. */
     static <T> HttpResponse<T> send(
             HttpClient client, HttpRequest request, HttpResponse.BodyHandler<T> handler, Duration within)
             throws IOException, InterruptedException {
@@ -66,7 +66,7 @@ final class HeadWait {
         return e.getCause() instanceof IOException broken ? broken : new IOException(e.getCause());
     }
 
-    /** Frees the connection, also of a response that has just come. */
+    /** Cancels the exchange and frees its connection, even if the response has just arrived. */
     private static <T> void giveUp(CompletableFuture<HttpResponse<T>> exchange) throws IOException {
         exchange.cancel(true);
         HttpResponse<T> late = exchange.exceptionally(failure -> null).getNow(null);

@@ -8,7 +8,7 @@ import java.util.Map;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
-/** The events of one take, until the server knows their outcome. Shared by a worker's two threads. */
+/** The events of one take, until the server knows their outcome. Shared by the two threads of a {@link WorkerLoop}. */
 final class Holding {
     /** The events without an outcome, in their order. The handler may be at work on the first one. */
     private final Map<String, Event> open = new LinkedHashMap<>();
@@ -29,7 +29,7 @@ final class Holding {
         handled.add(event.id());
     }
 
-    /** Leaves out events that the worker no longer holds. */
+    /** Removes events that the worker doesn't hold any more. */
     synchronized void drop(Collection<String> ids) {
         ids.forEach(open::remove);
     }

@@ -34,7 +34,7 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
-/** The HTTP API of one server: builds requests, makes single tries, and names their failures. Any thread. */
+/** The HTTP API of one server: builds requests, makes single tries, and converts their failures to {@link TidemarkException}. Thread-safe. */
 final class Http {
     static final String NDJSON = "application/x-ndjson";
     static final String EVENT_STREAM = "text/event-stream";
@@ -43,15 +43,15 @@ final class Http {
     private static final Pattern WITH_UNDERSCORE = Pattern.compile("(?=.*_)([\\w.-]{1,253})(?::\\d{1,5})?");
 
     private final URI base;
-    /** The host if it has a {@code _}, which the JDK client refuses; else null. Such a host is looked up here, for each try. */
+    /** The host if it has a {@code _}, which the JDK client refuses; else null. This class resolves such a host itself, for each try. */
     private final @Nullable String lookedUp;
-    /** The base in a form that the JDK client takes. */
+    /** The base URL in a form that the JDK client accepts. */
     private final URI standIn;
 
     final Credentials credentials;
     private final boolean ownClient;
     private final AtomicReference<HttpClient> client;
-    /** The transport of small calls; null if the JDK's client makes all. */
+    /** The transport of small calls; null if the JDK's client makes all calls. */
     private final @Nullable SocketHttpClient sockets;
 
     Http(URI base, Credentials credentials, @Nullable HttpClient client) {
@@ -77,12 +77,12 @@ final class Http {
         this.sockets = sockets;
     }
 
-    /** Another node of the same cluster, with the same token and JDK client. */
+    /** Returns the API of another node of the same cluster, with the same token and JDK client. */
     Http at(URI node) {
         return new Http(node, credentials, ownClient, client, sockets);
     }
 
-    /** A copy, for this node, of a request that was made for another one. Neither has a path prefix. */
+    /** Copies a request that was built for another node, and addresses the copy to this node. Neither node's URL may have a path prefix. */
     HttpRequest.Builder taken(HttpRequest.Builder request) {
         URI address = request.build().uri();
         String query = address.getRawQuery() == null ? "" : "?" + address.getRawQuery();
@@ -93,7 +93,7 @@ final class Http {
         return HttpClient.newBuilder().connectTimeout(CONNECT_TIMEOUT).build();
     }
 
-    /** Null if system properties tune the JDK's client, because the sockets would ignore them. */
+    /** Creates the socket transport. Returns null if system properties tune the JDK's client, because the sockets would ignore them. */
     private static @Nullable SocketHttpClient socketsLike(HttpClient client) {
         boolean isTuned = System.getProperties().stringPropertyNames().stream()
                 .anyMatch(name -> name.startsWith("jdk.httpclient.") || name.startsWith("jdk.internal.httpclient."));
@@ -150,7 +150,7 @@ final class Http {
      * Begins a request, which is a GET unless the caller changes that.
      *
      * @param query parameters, sent in the map's order
-     * @param path segments behind {@code /v1}, not encoded; a segment such as a stream's name may hold slashes
+     * @param path segments after {@code /v1}, not encoded; a segment such as a stream's name may hold slashes
      */
     HttpRequest.Builder request(Map<String, String> query, String... path) {
         StringBuilder address = new StringBuilder(standIn + "/v1");
@@ -194,15 +194,15 @@ final class Http {
     // ---- single tries
 
     /**
-     * Sends a request whose answer is small.
+     * Sends a request whose response is small.
      *
-     * @throws TidemarkException if no answer comes, or the answer isn't a success
+     * @throws TidemarkException if no response comes, or the response isn't a success
      */
     HttpResponse<byte[]> call(HttpRequest.Builder request, Duration within) {
         return succeeded(send(token -> sendSmall(request, token, within), credentials.isRenewable()));
     }
 
-    /** The same as {@link #call}, but a refused token fails. So this thread never waits for the user's supplier. */
+    /** Like {@link #call}, but a refused token isn't renewed. So this thread doesn't wait for the user's supplier after a 401. */
     HttpResponse<byte[]> callWithoutRenewal(HttpRequest.Builder request, Duration within) {
         return succeeded(send(token -> sendSmall(request, token, within), false));
     }
@@ -214,7 +214,7 @@ final class Http {
         return response;
     }
 
-    /** Sends a GET if that takes no wait. Null if nothing was sent. */
+    /** Sends a GET if an open connection is available. Returns null if nothing was sent. */
     @Nullable
     Fetch tryToBegin(HttpRequest.Builder request) {
         Fetch fetch =
@@ -222,7 +222,7 @@ final class Http {
         return fetch != null && fetch.isDirect() && fetch.begin() ? fetch : null;
     }
 
-    /** The same as {@link #call}, for a GET that may have begun. */
+    /** Like {@link #call}, for a GET that {@link #tryToBegin} may have sent already. */
     HttpResponse<byte[]> finish(@Nullable Fetch begun, HttpRequest.Builder request, Duration within) {
         HttpResponse<byte[]> response = begun == null ? null : send(token -> begun.finish(within), false);
         return response == null || (response.statusCode() == 401 && credentials.isRenewable())
@@ -230,15 +230,13 @@ final class Http {
                 : succeeded(response);
     }
 
-    /**
-     * Sends a request whose answer is read as it arrives. Apart from a buffer, no more is taken from the connection than the caller reads.
-     */
+    /** Sends a request whose response is read as it arrives. Apart from a buffer, no more is taken from the connection than the caller reads. */
     InputStream open(HttpRequest.Builder request, Duration headWithin) {
         return begin(request, headWithin, HttpResponse.BodyHandlers.ofInputStream())
                 .body();
     }
 
-    /** The same as {@link #open}, with the answer's head. */
+    /** Like {@link #open}, but also returns the response's head. */
     HttpResponse<InputStream> begin(
             HttpRequest.Builder request, Duration headWithin, HttpResponse.BodyHandler<InputStream> handler) {
         HttpResponse<InputStream> response =
@@ -254,10 +252,10 @@ final class Http {
     }
 
     /**
-     * Asks for an event stream and returns at once. The inbox gets everything that arrives, and also the news that nothing can arrive.
+     * Requests an event stream and returns at once. The inbox gets everything that arrives, and also any failure.
      *
      * @param with the JDK client to use
-     * @return the exchange, to be cancelled when no more is wanted
+     * @return the exchange, to be cancelled when the caller is done
      */
     CompletableFuture<HttpResponse<Void>> follow(
             HttpClient with, @Nullable String token, HttpRequest.Builder request, Inbox inbox) {
@@ -276,7 +274,7 @@ final class Http {
         return answer;
     }
 
-    /** Reads the failure from the head and the body of an answer that isn't a success. */
+    /** Reads the failure from the head and the body of a response that isn't a success. */
     static TidemarkException refusal(ResponseInfo head, InputStream body) throws IOException {
         return TidemarkException.ofAnswer(
                 head.statusCode(), retryAfterMs(head.headers()), body.readNBytes(PROBLEM_BYTES_MAX));
@@ -292,7 +290,7 @@ final class Http {
                 head.statusCode(), retryAfterMs(head.headers()), body, redirect + throughProxy());
     }
 
-    /** Words that name the proxy of this server's requests; empty without one. */
+    /** Returns a phrase for messages that names the proxy of this server's requests; empty without a proxy. */
     private String throughProxy() {
         ProxySelector proxies = client().proxy().orElseGet(ProxySelector::getDefault);
         List<Proxy> chosen = proxies == null ? List.of() : proxies.select(standIn);
@@ -332,7 +330,10 @@ final class Http {
         }
     }
 
-    /** Proxies are left to the JDK's client. So are the threads of a fork-join pool, which it replaces while they wait. */
+    /**
+     * Sends over a blocking socket if possible. Requests through a proxy use the JDK's client. So do those on a thread of a fork-join pool, because the pool
+     * can then replace the thread while it waits.
+     */
     private HttpResponse<byte[]> sendSmall(HttpRequest.Builder request, @Nullable String token, Duration within)
             throws IOException, InterruptedException {
         Fetch fetch =
@@ -342,7 +343,7 @@ final class Http {
                 : sendOnce(request, token, within, WholeBody.handler(within));
     }
 
-    /** Leaves the time limit to the client where that spares the body. This is cheaper: see {@link Nodes#SENDERS}. */
+    /** Sends one request. Uses the client's own timeout if that doesn't limit the body too, because this is cheaper: see {@link Nodes#SENDERS}. */
     private <T> HttpResponse<T> sendOnce(
             HttpRequest.Builder request,
             @Nullable String token,

@@ -19,9 +19,9 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The content of one answer. The connection brings lists of buffers, and the subscription's thread reads them as a stream of bytes. The
- * connection is asked for {@link #AHEAD_MAX} lists of buffers at first, and for one more whenever one was read. So no more than that wait
- * here, and a slow reader slows the server down.
+ * The body of one response, as an input stream. The connection delivers lists of buffers, and the subscription's thread reads them as a stream of bytes. The
+ * connection is asked for {@link #AHEAD_MAX} lists of buffers at first, and for one more whenever one was read. So no more than that wait here, and a slow
+ * reader slows the server down.
  *
  * <p>A read that waits too long throws {@link SocketTimeoutException}.
  */
@@ -31,15 +31,15 @@ final class Inbox extends InputStream implements BodyHandler<Void>, Flow.Subscri
 
     private static final ByteBuffer NOTHING = ByteBuffer.allocate(0);
 
-    /** A message of the connection. */
+    /** A signal from the connection to the reading thread. */
     private sealed interface Signal {
-        /** The answer's head. */
+        /** The response's head. */
         record Head(ResponseInfo info) implements Signal {}
 
-        /** More of the answer's body. */
+        /** More of the response's body. */
         record Bytes(List<ByteBuffer> buffers) implements Signal {}
 
-        /** The end: the answer is complete, was given up, or broke. */
+        /** The end: the response is complete, was closed, or broke. */
         record End(@Nullable Throwable failure) implements Signal {}
     }
 
@@ -58,7 +58,7 @@ final class Inbox extends InputStream implements BodyHandler<Void>, Flow.Subscri
     private Signal.@Nullable End end;
 
     /**
-     * @param headMsMax longest wait for the answer's head, counted from the call of {@link #head}
+     * @param headMsMax longest wait for the response's head, counted from the call of {@link #head}
      * @param silenceMsMax longest wait for the next bytes
      */
     Inbox(long headMsMax, long silenceMsMax) {
@@ -66,7 +66,7 @@ final class Inbox extends InputStream implements BodyHandler<Void>, Flow.Subscri
         this.silenceMsMax = silenceMsMax;
     }
 
-    /** Gives up the answer: closes its connection and ends the stream for the reader. Any thread. */
+    /** Abandons the response: closes its connection, and ends the stream for the reader. Any thread. */
     @Override
     public void close() {
         stopped = true;
@@ -100,7 +100,7 @@ final class Inbox extends InputStream implements BodyHandler<Void>, Flow.Subscri
         signals.add(new Signal.Bytes(item));
     }
 
-    /** Notes that the answer broke, or that none will come. */
+    /** Records that the response broke, or that none will come. */
     @Override
     public void onError(Throwable failure) {
         signals.add(new Signal.End(failure));
@@ -113,7 +113,7 @@ final class Inbox extends InputStream implements BodyHandler<Void>, Flow.Subscri
 
     // ---- the reading thread's side
 
-    /** The answer's head; call this before reading. Null if the answer was stopped. */
+    /** Waits for the response's head; call this before reading. Returns null if this stream was closed. */
     @Nullable
     ResponseInfo head() throws IOException {
         Signal signal = take(headMsMax);
@@ -178,7 +178,7 @@ final class Inbox extends InputStream implements BodyHandler<Void>, Flow.Subscri
         }
     }
 
-    /** True if the answer has ended; throws if it ended by a failure. */
+    /** True if the signal ends the response; throws if the response ended with a failure. */
     private boolean ended(Signal signal) throws IOException {
         if (!(signal instanceof Signal.End last)) {
             return false;

@@ -23,16 +23,16 @@ import java.util.function.Function;
 import java.util.function.Supplier;
 
 /**
- * Lets the appends of different producers share requests, while several are under way. Each lane has one request at a time, with all that
- * waits. Only first tries come here, so a stream in trouble leaves its lane. Any thread.
+ * Lets the appends of different producers share requests while several appends are in flight. A <em>lane</em> is a thread that sends one request at a time,
+ * with the appends that are waiting. Only first tries are shared, so the retries of a failing stream don't hold up a lane. Thread-safe.
  */
 final class Lanes {
     static final int PART_BYTES_MAX = 64 << 10;
-    /** Appends under way on their own routes from which further ones share. */
+    /** Once this many appends are in flight on their streams' own routes, further ones share requests. */
     static final int OWN_ROUTES_MAX = 4;
 
     private static final int LANES = 4;
-    /** Further lanes open only for a {@link #CROWD} of parts, because each request costs as much as dozens of those. */
+    /** Lanes that open for any waiting part. Further lanes open only for a {@link #CROWD} of parts, because a request costs as much as dozens of parts. */
     private static final int EAGER_LANES = 2;
 
     private static final int CROWD = 64;
@@ -56,12 +56,12 @@ final class Lanes {
             this.lifetimes = lifetimes;
         }
 
-        /** The step may run on the lane's thread, and must not wait. */
+        /** Runs {@code step} once the part has an outcome. The step may run on the lane's thread, and must not block. */
         void whenEnded(Runnable step) {
             var unused = outcome.thenRun(step);
         }
 
-        /** After the end: true if the part is neither stored nor refused for good. */
+        /** True if the part is neither stored nor refused for good. Call this only after the part has an outcome. */
         boolean needsOwnRoute() {
             return outcome.join() instanceof Unsettled;
         }
@@ -103,7 +103,7 @@ final class Lanes {
         refusedUntilNs = time.nowNs();
     }
 
-    /** Makes a request on a stream's own route, whose response says whether the server takes parts. */
+    /** Makes a request on a stream's own route, and learns from the response if the server accepts shared requests. */
     HttpResponse<byte[]> beside(Supplier<HttpResponse<byte[]>> request) {
         onOwnRoutes.incrementAndGet();
         try {
@@ -122,13 +122,13 @@ final class Lanes {
         return enabled && announced && time.nowNs() - refusedUntilNs >= 0;
     }
 
-    /** True if an append that begins now should share. */
+    /** True if an append that begins now should go in a shared request. */
     boolean wantParts() {
         return (running.get() > 0 || onOwnRoutes.get() >= OWN_ROUTES_MAX) && areOpen();
     }
 
     Part add(Part part) {
-        // Outside of the lock: the thread that wakes often takes this one's processor, and all callers would queue up.
+        // Start the thread outside of the lock. It often takes this thread's processor, and all callers would then wait for the lock.
         if (opensLane(part)) {
             try {
                 Nodes.SENDERS.execute(this::run);
@@ -147,12 +147,12 @@ final class Lanes {
         return opens;
     }
 
-    /** True if the part was never sent. */
+    /** Removes a waiting part. Returns true if the part was never sent. */
     private synchronized boolean withdraw(Part part) {
         return waiting.remove(part);
     }
 
-    /** Ends the try that a part has begun. If that settles nothing, the stream's own route gets the rest of the time. */
+    /** Waits for a part's outcome, for half of the try's time. If the part is neither stored nor refused by then, the stream's own route gets the rest. */
     Acknowledgement await(Part part, Duration within, Function<Duration, Acknowledgement> ownRoute) {
         long beganNs = time.nowNs();
         long halfNs = within.toNanos() / 2;
@@ -188,7 +188,7 @@ final class Lanes {
         }
     }
 
-    /** The parts of the next request. Without any, the lane ends. */
+    /** Removes and returns the parts of the next request. If there are none, the lane ends. */
     private synchronized List<Part> take() {
         List<Part> parts = new ArrayList<>();
         int bytes = 0;
@@ -227,7 +227,7 @@ final class Lanes {
             }
             return unsettled(parts, Tries.mayHaveStored(e));
         } catch (RuntimeException | Error e) {
-            // No caller may be left waiting. Each meets a lasting cause on its own route.
+            // No caller may be left waiting. If the cause lasts, each caller gets the failure on its own route.
             refusedUntilNs = time.nowNs() + REFUSED_NS;
             return unsettled(parts, true);
         }

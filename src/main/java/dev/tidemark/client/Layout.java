@@ -8,18 +8,20 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * A spread stream as the server has described it to a client that reads tails itself.
+ * The server's description of a spread stream, for a client that reads tails itself.
  *
  * @param owners address of each member's node; empty for a member that has none
  * @param timeoutMs the server's {@code tail_timeout}
  * @param bytesMax greatest size of a tail
- * @param toldNs time of the description
+ * @param toldNs time at which the client received the description
  */
 record Layout(String generation, List<String> owners, long timeoutMs, long bytesMax, long toldNs) {
     private static final int MEMBERS_MAX = 64;
     private static final long TIMEOUT_MS_MAX = 60_000;
 
-    /** @throws JsonFields.Malformed if the answer isn't such a description */
+    /**
+     * @throws JsonFields.Malformed if the response isn't such a description
+     */
     static Layout of(JsonFields answer, long nowNs) {
         long members = answer.number("spread", 0);
         long timeoutMs = answer.number("timeout_ms", 0);
@@ -32,7 +34,7 @@ record Layout(String generation, List<String> owners, long timeoutMs, long bytes
         return layout.corrected(layout.members(answer));
     }
 
-    /** The elements of an answer's {@code members}, by their numbers. */
+    /** Returns the elements of a response's {@code members}, by member number. */
     Map<Integer, JsonFields> members(JsonFields answer) {
         Map<Integer, JsonFields> members = new HashMap<>();
         for (JsonFields member : answer.objects("members")) {
@@ -45,7 +47,7 @@ record Layout(String generation, List<String> owners, long timeoutMs, long bytes
         return members;
     }
 
-    /** The same with the owners that some members have named. */
+    /** Returns this layout, updated with the owners that these members have named. */
     Layout corrected(Map<Integer, JsonFields> members) {
         List<String> now = new ArrayList<>(owners);
         members.forEach((number, member) -> now.set(number, member.text("owner", "")));

@@ -4,7 +4,7 @@ import java.time.Duration;
 import java.util.Map;
 import java.util.TreeMap;
 
-/** The lifetimes of the streams that {@link TidemarkClient#appendMany(Map, Lifetimes)} creates. Immutable; any thread. */
+/** The lifetimes of the streams that {@link TidemarkClient#appendMany(Map, Lifetimes)} creates. Immutable and thread-safe. */
 public final class Lifetimes {
     private static final Lifetimes DEFAULTS = new Lifetimes(Map.of());
 
@@ -15,17 +15,17 @@ public final class Lifetimes {
         this.query = query;
     }
 
-    /** The lifetimes that the server gives a stream by its name; usually none. */
+    /** Returns the default: the lifetimes that the server's configuration sets for a stream's name, usually none. */
     public static Lifetimes defaults() {
         return DEFAULTS;
     }
 
-    /** Lets the server finish a stream after so long without an append; at least a second. */
+    /** Lets the server finish a stream after this long without an append. The time is at least a second. */
     public Lifetimes finishAfterIdle(Duration idle) {
         return with("finish_after_idle", idle);
     }
 
-    /** Lets the server delete a stream after so long without an append; at least a second. */
+    /** Lets the server delete a stream after this long without an append. The time is at least a second. */
     public Lifetimes expireAfter(Duration idle) {
         return with("expire_after", idle);
     }

@@ -2,7 +2,7 @@ package dev.tidemark.client;
 
 import dev.tidemark.client.wire.JsonFields;
 
-/** A stream in a list. Immutable; any thread. */
+/** An entry of {@link TidemarkClient#streams}. Immutable and thread-safe. */
 public final class ListedStream {
     private final String name;
     private final long createdMs;
@@ -21,7 +21,7 @@ public final class ListedStream {
         return name;
     }
 
-    /** The time of its creation, Unix milliseconds. */
+    /** The stream's creation time, Unix milliseconds. */
     public long createdMs() {
         return createdMs;
     }

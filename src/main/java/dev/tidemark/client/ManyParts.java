@@ -15,7 +15,7 @@ import java.util.Objects;
 import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
-/** The parts of one call of {@link TidemarkClient#appendMany}, and their outcomes over all tries. One thread. */
+/** The parts of one call of {@link TidemarkClient#appendMany}, and their outcomes over all tries. Not thread-safe. */
 final class ManyParts {
     /** The events for one stream. */
     private static final class Part {
@@ -104,7 +104,7 @@ final class ManyParts {
         }
     }
 
-    /** Names the event behind the line that the server has refused, because the caller has written no lines. */
+    /** Adds to the error which event is on the refused line, because the caller passed events and knows no line numbers. */
     private static TidemarkException withEvent(TidemarkException e, List<Part> sent) {
         String line = String.valueOf(e.field("line"));
         int index = line.matches("\\d{1,9}") ? Integer.parseInt(line) - 1 : -1;
@@ -135,7 +135,7 @@ final class ManyParts {
         return this;
     }
 
-    /** The acknowledgements, after a try that has succeeded. Throws if an earlier one had a part refused. */
+    /** Returns the acknowledgements after a successful try. Throws if the server refused a part in an earlier try. */
     Map<String, Appended> result() {
         for (Part part : parts) {
             if (part.appended == null) {
@@ -155,7 +155,7 @@ final class ManyParts {
         return Collections.unmodifiableMap(appended);
     }
 
-    /** The failure of the call. {@code last} has ended the tries, and stands for the parts that have no failure of their own. */
+    /** Builds the failure of the whole call. {@code last} is the failure that ended the tries, and is used for parts without a failure of their own. */
     TidemarkException failure(TidemarkException last) {
         Map<String, TidemarkException> failed = new LinkedHashMap<>();
         for (Part part : parts) {

@@ -8,8 +8,8 @@ import java.util.UUID;
 import java.util.concurrent.locks.ReentrantLock;
 
 /**
- * The producer behind {@link TidemarkClient#appendMany}. A stream doesn't see every request, so each has the next epoch and the number 0.
- * Any thread; calls run one at a time, in their order.
+ * The producer that implements {@link TidemarkClient#appendMany}. A stream doesn't see every request, so each request has the next epoch and the number 0.
+ * Thread-safe; calls run one at a time, in their order.
  */
 final class ManyWriter {
     private final Http http;

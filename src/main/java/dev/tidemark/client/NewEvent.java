@@ -9,7 +9,7 @@ import java.util.Base64;
 import java.util.concurrent.atomic.AtomicBoolean;
 import org.jspecify.annotations.Nullable;
 
-/** An event to append. Immutable; any thread. */
+/** An event to append. Immutable and thread-safe. */
 public final class NewEvent {
     static final String ENVELOPES = "application/vnd.tidemark.events+ndjson";
     private static final String JSON = "application/json";
@@ -26,22 +26,22 @@ public final class NewEvent {
         this.time = time;
     }
 
-    /** An event with one JSON value. The server keeps its bytes as they are, and refuses malformed JSON. */
+    /** Creates an event with one JSON value. The server keeps the bytes as they are, and refuses malformed JSON. */
     public static NewEvent json(String json) {
         return new NewEvent(JSON, utf8(json), null);
     }
 
-    /** An event with one JSON value in UTF-8. Copies the bytes. */
+    /** Creates an event with one JSON value in UTF-8. Copies the bytes. */
     public static NewEvent json(byte[] json) {
         return new NewEvent(JSON, json.clone(), null);
     }
 
-    /** An event with plain text. */
+    /** Creates an event with plain text. */
     public static NewEvent text(String text) {
         return new NewEvent("text/plain", utf8(text), null);
     }
 
-    /** Warns once of a text that was cut inside a character. */
+    /** Encodes the text, and warns once if a text was cut inside a surrogate pair. */
     private static byte[] utf8(String text) {
         if (hasHalfACharacter(text) && !WARNED.getAndSet(true)) {
             System.getLogger(NewEvent.class.getName())
@@ -61,12 +61,12 @@ public final class NewEvent {
         return false;
     }
 
-    /** An event of any media type. Copies the bytes. */
+    /** Creates an event of any media type. Copies the bytes. */
     public static NewEvent bytes(String contentType, byte[] payload) {
         return new NewEvent(contentType, payload.clone(), null);
     }
 
-    /** The same event with the time at which it happened, in whole milliseconds. */
+    /** Returns a copy of this event that claims the time at which it happened. The server keeps whole milliseconds. */
     public NewEvent happenedAt(Instant when) {
         return new NewEvent(contentType, payload, when);
     }

@@ -14,11 +14,11 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The nodes of a cluster that a client calls besides its own URL. Their addresses come from the server and get the token, so only those
- * are used that {@link TidemarkClient.Builder#direct} describes. Any thread.
+ * The nodes of a cluster that a client calls besides its own URL. The server names their addresses, and the client sends them its token. So an address is used
+ * only under the rules of {@link TidemarkClient.Builder#direct}. Thread-safe.
  */
 final class Nodes {
-    /** Time for which a node that couldn't be used is left alone. */
+    /** Time for which the client avoids a node that it couldn't use. */
     static final long AVOID_NS = TimeUnit.SECONDS.toNanos(30);
 
     private static final int KNOWN_MAX = 1_000;
@@ -26,7 +26,7 @@ final class Nodes {
             Pattern.compile("(https?)://([\\w.-]{1,253}|\\[[\\p{XDigit}:.]{2,45}])(?::[1-9]\\d{0,4})?");
     private static final Pattern LOOPBACK =
             Pattern.compile("(?i)https?://(localhost|127\\.[\\d.]+|0\\.0\\.0\\.0|\\[[0:]+1?])(:\\d+)?");
-    /** Threads for requests that run side by side. On two processors, {@code sendAsync} would start a thread for each. */
+    /** Threads for requests that run in parallel. On two processors, {@code sendAsync} would start a thread for each. */
     static final ExecutorService SENDERS =
             new ThreadPoolExecutor(0, Integer.MAX_VALUE, 10, TimeUnit.SECONDS, new SynchronousQueue<>(), Nodes::daemon);
 
@@ -43,11 +43,11 @@ final class Nodes {
     Nodes(Http home, Time time, boolean direct) {
         this.home = home;
         this.time = time;
-        // A path prefix is a proxy's, and the nodes behind a proxy aren't meant to be called.
+        // A path prefix indicates a proxy, and the nodes behind a proxy aren't meant to be called directly.
         enabled = direct && URI.create(home.toString()).getRawPath().isEmpty();
     }
 
-    /** The node at an address that the server has named; null if it must not be called, or not now. */
+    /** Returns the node at an address that the server has named; null if the address isn't allowed, or is being avoided. */
     @Nullable
     Http at(String url) {
         if (url.equals(home.toString())) {
@@ -83,12 +83,12 @@ final class Nodes {
                 && (!LOOPBACK.matcher(url).matches() || LOOPBACK.matcher(own).matches());
     }
 
-    /** Leaves a node alone for a while. */
+    /** Avoids a node for {@link #AVOID_NS}. */
     void avoid(Http node) {
         putBounded(avoidedSinceNs, node.toString(), time.nowNs());
     }
 
-    /** Puts an entry into a cache. A full cache begins anew. */
+    /** Puts an entry into a cache. A full cache is cleared first. */
     static <V> void putBounded(Map<String, V> cache, String key, V value) {
         if (cache.size() >= KNOWN_MAX && !cache.containsKey(key)) {
             cache.clear();

@@ -10,7 +10,7 @@ import java.util.stream.Stream;
 import java.util.stream.StreamSupport;
 import org.jspecify.annotations.Nullable;
 
-/** Walks through a list that the server returns in pages. Holds one page at a time. One thread. */
+/** Iterates over a list that the server returns in pages. Holds one page at a time. Not thread-safe. */
 final class Pages<T> extends Spliterators.AbstractSpliterator<T> {
     private final Function<@Nullable String, JsonFields> fetch;
     private final Function<JsonFields, List<T>> itemsOf;

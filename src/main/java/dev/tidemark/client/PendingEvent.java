@@ -5,7 +5,7 @@ import java.util.Optional;
 import java.util.OptionalLong;
 import org.jspecify.annotations.Nullable;
 
-/** A pending event or dead letter with its last failure. Immutable; any thread. */
+/** A pending event or dead letter with its last failure. Immutable and thread-safe. */
 public final class PendingEvent {
     private final Group.Pending info;
     private final String lastFailure;
@@ -19,7 +19,7 @@ public final class PendingEvent {
         dueInMs = GroupInfo.optional(fields, "due_in_ms");
     }
 
-    /** Id, state, consumer and deliveries. */
+    /** The event's id, state, consumer and delivery count. */
     public Group.Pending info() {
         return info;
     }
@@ -34,7 +34,7 @@ public final class PendingEvent {
         return Optional.ofNullable(key);
     }
 
-    /** The time until the event is due; empty if no time makes it due. */
+    /** The time until the event is due; empty if the event isn't waiting for a time. */
     public OptionalLong dueInMs() {
         return dueInMs;
     }

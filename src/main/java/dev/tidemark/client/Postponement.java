@@ -3,8 +3,8 @@ package dev.tidemark.client;
 import java.time.Duration;
 
 /**
- * Thrown by a {@link Handler} for an event whose time hasn't come, as after a rate limit. The event comes again after the delay. This is no
- * failure, and the delivery doesn't count. An older server gets a release instead, which counts, and lasts at most 7 days.
+ * Thrown by a {@link Handler} for an event whose time hasn't come, as after a rate limit. The event is delivered again after the delay. This isn't a failure,
+ * and the delivery doesn't count. An older server gets a release instead, which counts, and lasts at most 7 days.
  */
 public final class Postponement extends RuntimeException {
     private static final long serialVersionUID = 1L;
@@ -13,8 +13,10 @@ public final class Postponement extends RuntimeException {
     private final Duration delay;
 
     /**
-     * @param delay a negative one counts as zero, because a time may pass while the handler runs
-     * @throws IllegalArgumentException above 366 days
+     * Creates a postponement.
+     *
+     * @param delay time until the next delivery. A negative delay counts as zero, because a due time may pass while the handler runs
+     * @throws IllegalArgumentException if the delay is above 366 days
      */
     public Postponement(Duration delay) {
         super("postponed by " + delay, null, false, false);

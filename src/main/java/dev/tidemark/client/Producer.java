@@ -10,20 +10,20 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A writer to one stream. Its appends are stored exactly once and in order, however often they have to be sent: each carries the producer's
- * id, its epoch, and a number that rises by one.
+ * A writer to one stream. Its appends are stored exactly once and in order, however often they have to be sent: each carries the producer's id, its epoch, and
+ * a number that rises by one.
  *
- * <p>Any thread may append. Appends run in the order of the calls. Calls that wait at the same time go to the server as one
- * append, under one number, and each gets its own outcome. In a spread stream, a producer sends to the node of its member, unless it
- * shares the request with others: see {@link TidemarkClient.Builder#direct}.
+ * <p>Any thread may append. Appends run in the order of the calls. Calls that wait at the same time go to the server as one append, under one number, and each
+ * gets its own outcome. In a spread stream, a producer sends to the node of its member, unless the request is shared with other producers: see {@link
+ * TidemarkClient.Builder#direct}.
  *
- * <p>If an append fails with {@link TidemarkException.Stored#UNKNOWN}, its events may have been stored. The producer is then <em>in
- * doubt</em>, and further appends throw {@link IllegalStateException}. Call {@link #resend} to settle the append, at any time within the 24
- * hours for which the server remembers a producer. Or call {@link #abandon} to go on without knowing. After any other failure nothing was
- * stored, and the producer goes on as before. With {@link #keepSending}, the producer settles its own doubt.
+ * <p>If an append fails with {@link TidemarkException.Stored#UNKNOWN}, its events may have been stored. The producer is then <em>in doubt</em>, and further
+ * appends throw {@link IllegalStateException}. Call {@link #resend} to resolve the doubt, at any time within the 24 hours for which the server remembers a
+ * producer. Or call {@link #abandon} to continue without knowing. After any other failure nothing was stored, and the producer can be used as before. With
+ * {@link #keepSending}, the producer resolves a doubt by itself.
  */
 public final class Producer {
-    /** Stands for this producer in its kept failures, which must not keep the events of an append in doubt alive. */
+    /** Identifies this producer in {@link UnseenFailures}. A reference to the producer itself would keep the events of an append in doubt in memory. */
     final Object key = new Object();
 
     private final String stream;
@@ -45,8 +45,8 @@ public final class Producer {
     }
 
     /**
-     * Lets the server finish the stream, with the reason {@code idle}, after so long without an append. Counts only if a later append of
-     * this producer creates the stream.
+     * Lets the server finish the stream, with the reason {@code idle}, after this long without an append. Applies only if a later append of this producer
+     * creates the stream.
      *
      * @param idle at least a second
      * @return this producer
@@ -56,7 +56,7 @@ public final class Producer {
     }
 
     /**
-     * Lets the server delete the stream after so long without an append. Counts only if a later append of this producer creates the stream.
+     * Lets the server delete the stream after this long without an append. Applies only if a later append of this producer creates the stream.
      *
      * @param idle at least a second
      * @return this producer
@@ -78,8 +78,8 @@ public final class Producer {
     }
 
     /**
-     * Sets the receiver of warnings: the stream expired or was deleted between two appends, or it has another lifetime than this producer
-     * names. It is called before the append returns. By default warnings are logged.
+     * Sets the receiver of warnings: the stream expired or was deleted between two appends, or its lifetime differs from the one that this producer has set.
+     * The receiver is called before the append returns. By default warnings are logged.
      *
      * @return this producer
      */
@@ -88,9 +88,9 @@ public final class Producer {
     }
 
     /**
-     * Makes all appends fail with {@link TidemarkException#RECREATED} once the stream of the earlier ones is gone. An append then takes two
-     * requests if the stream has other writers, stripes, members or an acceptance window. In those cases, the first append that fails may
-     * have reached a new stream.
+     * Makes all appends fail with {@link TidemarkException#RECREATED} once the stream that got the earlier appends has expired or was deleted. An append then
+     * takes two requests if the stream has other writers, stripes, members or an acceptance window. In those cases, the first append that fails may have
+     * reached a new stream.
      *
      * @return this producer
      */
@@ -99,12 +99,12 @@ public final class Producer {
     }
 
     /**
-     * Lets the producer go on by itself after an outage. The next call first resends an append in doubt, or else abandons it, and so may
-     * take twice the {@link TidemarkClient.Builder#deadline}. The call that was in doubt has failed all the same; its events are stored
-     * at most once, and before those of later calls. If the server has lost acknowledged appends, the producer warns and goes on too.
+     * Lets the producer continue by itself after an outage. The next call first resends an append in doubt, or else abandons it, and so may take twice the
+     * {@link TidemarkClient.Builder#deadline}. The call that was in doubt still counts as failed; its events are stored at most once, and before those of later
+     * calls. If the server has lost acknowledged appends, the producer warns and continues too.
      *
-     * <p>Both abandoning and such a loss raise the epoch. So if you choose the id, leave room between the epochs of two runs, for example
-     * by taking the start time in milliseconds.
+     * <p>Both abandoning and such a loss raise the epoch. So if you choose the id, leave room between the epochs of two runs, for example by taking the start
+     * time in milliseconds.
      *
      * @return this producer
      */
@@ -118,12 +118,12 @@ public final class Producer {
     }
 
     /**
-     * Appends events next to each other, all or none.
+     * Appends events consecutively, all or none, and waits for the acknowledgement.
      *
      * @param events 1 to 10,000, together at most 16 MiB as they are sent, each at most 1 MiB (the server's defaults)
      * @return the acknowledgement: the events are now as safe as the server's {@code redis.fsync} makes them
-     * @throws TidemarkException if the events were refused ({@code stored} is {@code NO}), or if the deadline passed and nobody knows
-     *     whether they were stored ({@code UNKNOWN})
+     * @throws TidemarkException if the events were refused ({@code stored} is {@code NO}), or if the deadline passed and nobody knows whether they were stored
+     *     ({@code UNKNOWN})
      * @throws IllegalStateException if an earlier append is in doubt, and {@link #keepSending} wasn't called
      */
     public Appended append(List<NewEvent> events) {
@@ -141,8 +141,8 @@ public final class Producer {
     }
 
     /**
-     * Finishes the stream for good: it takes no more events, and its subscribers and workers end. Later appends fail with status 409. If the
-     * stream is finished already, it keeps its reason, and the acknowledgement is that of a {@link Appended#duplicate}.
+     * Finishes the stream for good: it accepts no more events, and its subscribers and workers end. Later appends fail with status 409. If the stream is
+     * finished already, it keeps its reason, and the acknowledgement is that of a {@link Appended#duplicate}.
      *
      * @param reason any text of up to 200 bytes, such as {@code done} or {@code failed}
      * @return the acknowledgement; failures are those of {@link #append(List)}
@@ -184,13 +184,12 @@ public final class Producer {
     }
 
     /**
-     * Appends as {@link #append(List)}, without waiting for the acknowledgement. Only a full {@link TidemarkClient.Builder#bufferBytes
-     * buffer} makes the caller wait. A refused call doesn't stop later ones. While the producer is in doubt, they fail with
-     * {@link TidemarkException#IN_DOUBT}, so a program that doesn't look at the futures needs {@link #keepSending}. Failures that nobody
-     * looks at are logged within 5 s, and then once a minute.
+     * Appends as {@link #append(List)}, without waiting for the acknowledgement. Only a full {@link TidemarkClient.Builder#bufferBytes buffer} makes the caller
+     * wait. A refused call doesn't stop later ones. While the producer is in doubt, calls fail with {@link TidemarkException#IN_DOUBT}, so a program that
+     * doesn't check the futures needs {@link #keepSending}. Failures that the program doesn't check are logged within 5 s, and then once a minute.
      *
-     * @return the outcome. One thread of the client completes all futures, those of a producer in order, so keep callbacks short. Cancelling
-     *     doesn't stop the append
+     * @return the outcome. One thread of the client completes all futures, those of a producer in order, so keep callbacks short. Cancelling doesn't stop the
+     *     append
      * @throws TidemarkException {@link TidemarkException#BUFFER_FULL} if there is no room before the deadline
      * @throws IllegalStateException if the client is closed
      */
@@ -205,8 +204,8 @@ public final class Producer {
     /**
      * Waits until all earlier calls of {@link #send} have ended.
      *
-     * @throws TidemarkException once, if any has failed and its future wasn't asked with {@code get}, {@code join}, {@code handle},
-     *     {@code whenComplete} or {@code exceptionally}. Its {@code stored} covers all such calls
+     * @throws TidemarkException if a call has failed, and the program hasn't checked its future with {@code get}, {@code join}, {@code handle}, {@code
+     *     whenComplete} or {@code exceptionally}. Each failure is thrown once, and the exception's {@code stored} covers all such calls
      */
     public void flush() {
         buffer.flush(this);
@@ -218,10 +217,9 @@ public final class Producer {
     }
 
     /**
-     * Sends the append in doubt again, under its old number. If several threads had calls in it, each may resend, and gets its own
-     * acknowledgement.
+     * Sends the append in doubt again, under its old number. If several threads had calls in that append, each may resend, and gets its own acknowledgement.
      *
-     * @return its acknowledgement; the events are stored once, even if an earlier try had stored them
+     * @return the acknowledgement; the events are stored once, even if an earlier try had stored them
      * @throws TidemarkException if this try fails too; the append then stays in doubt
      * @throws IllegalStateException if no append is in doubt
      */
@@ -230,8 +228,8 @@ public final class Producer {
     }
 
     /**
-     * Gives up the append in doubt, without knowing whether it was stored. The producer goes on under a higher epoch. Once an append of
-     * that epoch is stored, the server refuses any late copy of the one in doubt.
+     * Gives up the append in doubt, without knowing whether it was stored. The producer continues under a higher epoch. Once an append of that epoch is stored,
+     * the server refuses any late copy of the one in doubt.
      *
      * @throws IllegalStateException if no append is in doubt
      */

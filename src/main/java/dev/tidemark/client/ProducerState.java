@@ -17,12 +17,18 @@ import java.util.function.Consumer;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
-/** The numbers and the doubt of a {@link Producer}, and the tries of its batches. Used in the turn of its {@link CallQueue}. */
+/**
+ * The epoch, the sequence number and the append in doubt of a {@link Producer}. Sends and retries the producer's batches. Used only by the thread that has the
+ * turn of the {@link CallQueue}.
+ */
 final class ProducerState {
     private static final String IN_DOUBT = "an earlier append is in doubt: resend() or abandon() it first";
     private static final String FENCED = "urn:tidemark:problem:producer_fenced";
     private static final String SEQ_GAP = "urn:tidemark:problem:seq_gap";
-    /** An older append isn't resent unasked. After 15 minutes, a stream with many producers may forget one, and would store twice. */
+    /**
+     * Greatest age of an append in doubt that is resent automatically. After 15 minutes, a stream with many producers may forget a producer, and would then
+     * store the append twice.
+     */
     private static final Duration RESEND_WITHIN = Duration.ofMinutes(10);
 
     final GenerationWatch generation;
@@ -30,14 +36,14 @@ final class ProducerState {
     private final AppendWay way;
     private final String stream;
     private final String id;
-    /** True if the user has chosen the id, which another run may have under the next epoch. */
+    /** True if the user has chosen the id. Another run of the program may then use that id with the next epoch. */
     private final boolean isNamed;
-    /** The beginning of each head in a shared request. */
+    /** The fixed beginning of the line that introduces this producer's part of a shared request. */
     private final String head;
     /** For each thread, its last call if that shared an append and has no known outcome. Also used outside of the turn. */
     private final Map<Thread, AppendCall> unsettled = Collections.synchronizedMap(new WeakHashMap<>(2));
 
-    /** Spares each caller the lock of {@link #unsettled} until a first one has failed. */
+    /** True once {@link #unsettled} has had an entry. Until then, callers needn't take its lock. */
     private volatile boolean hadUnsettled;
 
     Consumer<String> warn =
@@ -85,7 +91,7 @@ final class ProducerState {
 
     // ---- appends
 
-    /** Begins the batch's first try in a shared request. Null if the batch takes its own route. */
+    /** Begins the batch's first try in a shared request. Returns null if the batch must use its stream's own route. */
     Lanes.@Nullable Part offer(AppendBatch batch) {
         if (open != null || generation.addsConditions() || !batch.mayShare() || !writing.lanes.wantParts()) {
             return null;
@@ -135,7 +141,10 @@ final class ProducerState {
         return true;
     }
 
-    /** A server that has lost the last appends, as after a restore, refuses all further numbers of their epoch. */
+    /**
+     * Sends the batch. A server that has lost the last appends, as after a restore, refuses all further numbers of their epoch. With {@link #keepSending}, the
+     * batch is then sent again under the next epoch.
+     */
     private Acknowledgement sendPastALoss(AppendBatch batch, Lanes.@Nullable Part shared) {
         try {
             return send(batch, shared);
@@ -149,13 +158,13 @@ final class ProducerState {
         }
     }
 
-    /** The receiver may append, so it doesn't run in the turn. */
+    /** Warns on another thread, because the receiver may append, and so must not run in the producer's turn. */
     private void warnAside(String warning) {
         Consumer<String> receiver = warn;
         var unused = Nodes.aside(() -> receiver.accept(warning));
     }
 
-    /** Without this, each batch of a full buffer would wait for an absent server anew. */
+    /** Fails a batch whose deadline has passed during an outage. Otherwise each batch of a full buffer would wait for the unreachable server again. */
     private void refuseIfOverdue(AppendBatch batch, Lanes.@Nullable Part shared) {
         TidemarkException outage = writing.outage;
         if (outage != null
@@ -195,7 +204,7 @@ final class ProducerState {
         return generation.send(batch.first.expect, expect -> way.send(expect.on(request), within));
     }
 
-    /** Returns the delivery of warnings; null if there are none. */
+    /** Applies an acknowledgement. Returns a task that delivers the warnings; null if there are none. */
     private @Nullable Runnable acknowledged(AppendBatch batch, Acknowledgement acknowledgement) {
         writing.outage = null;
         open = null;
@@ -224,7 +233,7 @@ final class ProducerState {
 
     // ---- doubt
 
-    /** Notes the failure that this thread gets. Each caller of one append may then settle it, as if the append were its own. */
+    /** Records the failure that this thread's call gets. Each caller of a joined append may then resend or abandon it, as if the append were its own. */
     TidemarkException toldToCaller(AppendCall call, TidemarkException failure) {
         forgetCaller();
         if (failure.stored() == Stored.UNKNOWN && !failure.type().equals(TidemarkException.RECREATED)) {
@@ -247,7 +256,7 @@ final class ProducerState {
     /**
      * Resends the append in doubt, or else abandons it.
      *
-     * @throws TidemarkException for the batch that waits, if the doubt stays
+     * @throws TidemarkException the failure for the next batch, if the append stays in doubt
      */
     private void settle(AppendBatch doubted) {
         if (writing.nodes.time.nowNs() - openedNs < RESEND_WITHIN.toNanos()) {
@@ -272,7 +281,7 @@ final class ProducerState {
         nextEpoch();
     }
 
-    /** The batch that this thread must settle; null if another thread has done that. */
+    /** Returns the batch in doubt that this thread must resend or abandon; null if another thread has done so. */
     private @Nullable AppendBatch doubted(@Nullable AppendCall own) {
         if (!inDoubt()) {
             throw new IllegalStateException("no append is in doubt");
@@ -280,7 +289,7 @@ final class ProducerState {
         return open != null && (own == null || open.calls.contains(own)) ? open : null;
     }
 
-    /** Settles the append in doubt. The result delivers warnings, so it is called after the turn. */
+    /** Resends the append in doubt. The returned supplier delivers warnings, so call it after the turn has ended. */
     Supplier<Appended> resend() {
         AppendCall own = unsettled.get(Thread.currentThread());
         AppendBatch batch = doubted(own);

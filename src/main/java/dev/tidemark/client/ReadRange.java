@@ -13,9 +13,9 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The events to read: {@link #all}, or fewer by the methods of this class. Immutable; any thread.
+ * The events to read. Begin with {@link #all}, and narrow the range with the other methods, each of which returns a changed copy. Immutable and thread-safe.
  *
- * <p>By default a read throws when events are missing in its range. Use {@link #takingGaps} to continue behind them.
+ * <p>By default a read throws when events are missing in its range. Use {@link #takingGaps} to continue after a gap.
  */
 public final class ReadRange {
     private static final Pattern COUNT = Pattern.compile("\\d{1,4}|10000");
@@ -43,7 +43,7 @@ public final class ReadRange {
     }
 
     /**
-     * Adds a query parameter of the server's API. Meant for values that come as text, such as a time with its zone.
+     * Adds a query parameter of the server's API. Use this for values that you have as text, such as a time with its zone.
      *
      * @param value null leaves the range as it is
      */
@@ -56,27 +56,27 @@ public final class ReadRange {
         return new ReadRange(below, more, gaps, silenceMax);
     }
 
-    /** Leaves only events behind this cursor or id. */
+    /** Selects only events after this cursor or id. */
     public ReadRange after(String position) {
         return parameter("after", position);
     }
 
-    /** Leaves only events before this cursor or id. */
+    /** Selects only events before this cursor or id. */
     public ReadRange before(String position) {
         return parameter("before", position);
     }
 
-    /** Leaves only events whose {@link Event#at} is at this time or later. */
+    /** Selects only events whose {@link Event#at} is at this time or later. */
     public ReadRange from(Instant time) {
         return parameter("from", time.toString());
     }
 
-    /** Leaves only events whose {@link Event#at} is before this time. */
+    /** Selects only events whose {@link Event#at} is before this time. */
     public ReadRange to(Instant time) {
         return parameter("to", time.toString());
     }
 
-    /** Sets the greatest number of events, at least 1. */
+    /** Limits the number of events. The limit is at least 1. */
     public ReadRange limit(long events) {
         if (events < 1) {
             throw new IllegalArgumentException("a limit is at least 1");
@@ -84,10 +84,7 @@ public final class ReadRange {
         return parameter("limit", Long.toString(events));
     }
 
-    /**
-     * Leaves only the newest events, at most this many, still oldest first. Can be combined with {@link #view} and {@link #filter}, but not
-     * with bounds.
-     */
+    /** Selects only the newest events, at most this many, still oldest first. Can be combined with {@link #view} and {@link #filter}, but not with bounds. */
     public ReadRange newest(long events) {
         return new ReadRange("tail", query, gaps, silenceMax).parameter("n", Long.toString(events));
     }
@@ -98,8 +95,8 @@ public final class ReadRange {
     }
 
     /**
-     * Leaves only events whose payload matches. {@link #limit} and {@link #newest} then count matches. The server refuses a wrong filter
-     * with 400, and names the {@code position} in it.
+     * Selects only events whose payload matches. {@link #limit} and {@link #newest} then count matches. The server refuses an invalid filter with 400, and
+     * names the {@code position} of the error.
      *
      * @param condition such as {@code @.level == "error" && @.ms > 500}
      */
@@ -112,19 +109,19 @@ public final class ReadRange {
         return parameter("view", view.text());
     }
 
-    /** Continues behind missing events. Each gap is reported to {@code gaps} in its place among the events, on the reading thread. */
+    /** Continues after missing events. Each gap is reported to {@code gaps} in order with the events, on the reading thread. */
     public ReadRange takingGaps(Consumer<Gap> gaps) {
         return parameter("on_gap", "continue").notingGaps(gaps);
     }
 
-    /** Does the same as {@link #takingGaps}, but the server still refuses a position in {@link #after} that was removed (410). */
+    /** Like {@link #takingGaps}, but the server still refuses a position in {@link #after} that was removed (410). */
     public ReadRange notingGaps(Consumer<Gap> gaps) {
         return new ReadRange(below, query, Objects.requireNonNull(gaps), silenceMax);
     }
 
     /**
-     * Limits each wait for more of the response; there is no limit by default. After that time, the reader throws {@code connection_lost}. A
-     * read with a filter waits 5 s longer, because a search may be silent for so long.
+     * Limits each wait for more of the response; there is no limit by default. After that time, the reader throws {@code connection_lost}. A read with a filter
+     * waits 5 s longer, because a search may be silent for that long.
      */
     public ReadRange silenceMax(Duration silenceMax) {
         if (silenceMax.isNegative() || silenceMax.isZero()) {
@@ -143,7 +140,7 @@ public final class ReadRange {
         return http.request(query, "streams", stream, below);
     }
 
-    /** The number of events, if this is a tail in the live view and nothing else; otherwise negative. */
+    /** Returns the number of events if this range is a tail in the live view without other options; otherwise -1. */
     int plainTail() {
         String n = query.getOrDefault("n", "");
         boolean plain = below.equals("tail")
@@ -152,7 +149,7 @@ public final class ReadRange {
         return plain ? Integer.parseInt(n) : -1;
     }
 
-    /** The time to wait for the answer's head. A search may send that only with its first heartbeat. */
+    /** Returns the time to wait for the response's head. A search may send the head only with its first heartbeat. */
     Duration headWithin(Duration answerWithin) {
         return query.containsKey("filter") ? answerWithin.plus(SEARCH_SILENCE) : answerWithin;
     }

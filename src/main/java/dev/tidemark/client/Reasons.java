@@ -2,19 +2,19 @@ package dev.tidemark.client;
 
 import java.time.Duration;
 
-/** Words for failures. */
+/** Formats the reasons of failures, for the server and for messages. */
 final class Reasons {
     private static final int BYTES_MAX = 200;
 
     private Reasons() {}
 
-    /** A failure's message, or else its class, as {@link #plain}. */
+    /** Returns a failure's message, or else its class name, in the form of {@link #plain}. */
     static String of(Throwable failure) {
         String message = failure.getMessage();
         return plain(message == null || message.isBlank() ? failure.getClass().getName() : message);
     }
 
-    /** A reason in the form that the server takes: its first 200 bytes, with spaces for control characters. */
+    /** Returns a reason in the form that the server accepts: its first 200 bytes, with spaces for control characters. */
     static String plain(String reason) {
         String plain = oneLine(reason);
         int end = 0;
@@ -28,7 +28,7 @@ final class Reasons {
         return plain.substring(0, end);
     }
 
-    /** A text with spaces for its control characters. */
+    /** Replaces control characters with spaces. */
     static String oneLine(String text) {
         return text.replaceAll("[\\p{Cc}\\p{Cf}\\p{Cs}\\p{Zl}\\p{Zp}]", " ");
     }

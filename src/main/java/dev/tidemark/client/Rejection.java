@@ -6,7 +6,11 @@ import java.util.Objects;
 public final class Rejection extends RuntimeException {
     private static final long serialVersionUID = 1L;
 
-    /** @param reason is kept with the dead letter: its first 200 bytes, with spaces for control characters */
+    /**
+     * Creates a rejection.
+     *
+     * @param reason stored with the dead letter: the first 200 bytes, with spaces for control characters
+     */
     public Rejection(String reason) {
         super(reason);
     }

@@ -7,11 +7,11 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * Gives a worker's events back to its group, with one try. A server that knows no reasons and no untried events gets a plain release, which
- * counts as a delivery. Any thread.
+ * Releases a worker's events to its group, with one try. An older server that knows neither reasons nor untried events gets a plain release, which counts as a
+ * delivery. Thread-safe.
  */
 final class Releases {
-    /** A server that hangs mustn't hold up the stop of a worker for long. */
+    /** Time limit for leaving the group, so that a hanging server doesn't hold up a worker's stop for long. */
     private static final Duration LEAVE_WITHIN = Duration.ofSeconds(5);
 
     private static final Duration DELAY_MAX = Duration.ofDays(7);
@@ -27,7 +27,7 @@ final class Releases {
     /**
      * Releases, rejects or postpones an event for which the handler has thrown.
      *
-     * @param settings the group's
+     * @param settings the group's settings
      * @param atOnce true to make the event due without a delay
      * @return true if the event has become a dead letter
      */
@@ -61,7 +61,7 @@ final class Releases {
         }
     }
 
-    /** Returns false if the server, or a node of its cluster, is too old for that. */
+    /** Postpones events. Returns false if the server, or a node of its cluster, is too old for that. */
     private boolean postpone(List<String> ids, Duration delay) {
         try {
             var unused = group.postpone(consumer, ids, delay);
@@ -79,7 +79,7 @@ final class Releases {
         }
     }
 
-    /** Gives back events that no handler got. */
+    /** Releases events that no handler has received. */
     void untried(List<String> ids) {
         try {
             if (!ids.isEmpty()) {
@@ -104,9 +104,9 @@ final class Releases {
     }
 
     /**
-     * Gives back all that the server lists as held by the consumer.
+     * Releases all events that the server lists as held by the consumer.
      *
-     * @param mayBeTried true for the events of an earlier run, one of which may have crashed it
+     * @param mayBeTried true for the events of an earlier run, one of which may have crashed that run
      */
     void allHeld(boolean mayBeTried) {
         List<String> held = new ArrayList<>();

@@ -4,16 +4,16 @@ import dev.tidemark.client.wire.JsonFields;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The place where a stream's archive ends and its live log begins. An id is null if there is no such event.
+ * The point where a stream's archive ends and its live log begins. An id is null if there is no such event.
  *
  * @param earliest id of the oldest event that still exists
- * @param watermark id up to which everything is archived and forced to disk
+ * @param watermark id up to which everything is archived and fsynced
  * @param firstLive id of the first event in the live log
  * @param frontier id up to which order is final
  * @param tail id of the newest event
  * @param liveEvents number of events in the live log
  * @param archivedEvents number of events in the archive
- * @param generation identity of this incarnation of the stream; another one if the stream is deleted and created again
+ * @param generation identity of the stream from its creation to its deletion; it changes if the stream is deleted and created again
  */
 public record Seam(
         @Nullable String earliest,

@@ -15,8 +15,8 @@ import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The calls of {@link Producer#send} whose futures are open. One thread, the notifier, completes these, so that no callback holds up a
- * request. It is no daemon, and so keeps the program alive while events are unsent. Any thread.
+ * Holds the calls of {@link Producer#send} whose futures aren't complete. One thread, the notifier, completes the futures, so that no callback holds up a
+ * request. The notifier isn't a daemon, and so keeps the program alive while events are unsent. Thread-safe.
  */
 final class SendBuffer {
     /** Heap that a call takes besides its body. */
@@ -80,7 +80,7 @@ final class SendBuffer {
         this.time = time;
     }
 
-    /** Takes room for a call, and waits for that until the deadline. A callback doesn't wait, because its own thread makes the room. */
+    /** Reserves room for a call, waiting until the deadline if the buffer is full. A callback doesn't wait, because only its own thread frees room. */
     Entry add(Producer producer, AppendCall call) {
         Entry entry = new Entry(producer, call);
         if (isNotifier()) {
@@ -145,7 +145,7 @@ final class SendBuffer {
                 .toList();
     }
 
-    /** Waits for the calls so far of a producer, or with null of all. Then throws a failure that nobody has seen. */
+    /** Waits for a producer's calls so far, or for those of all producers if {@code producer} is null. Then throws any failure that the program hasn't seen. */
     void flush(@Nullable Producer producer) {
         try {
             for (Entry entry : openOf(producer)) {
@@ -171,7 +171,10 @@ final class SendBuffer {
         return notifier == Thread.currentThread();
     }
 
-    /** Lets a callback wait for another future, which only its own thread can complete. Does nothing on other threads. */
+    /**
+     * Completes futures until {@code awaited} is done. This lets a callback wait for another future, which only the callback's own thread can complete. Does
+     * nothing on other threads.
+     */
     void notifyUntil(Future<?> awaited, long withinNs) {
         long beganNs = System.nanoTime();
         while (isNotifier() && !awaited.isDone() && System.nanoTime() - beganNs < withinNs) {
@@ -199,7 +202,7 @@ final class SendBuffer {
         atExit.remove();
     }
 
-    /** Stays for a warning that is due, because the loggers end with the program. */
+    /** True if the notifier may end. It stays while a warning is due, because the loggers end with the program. */
     private boolean retires() {
         return !log.hasNews() && retiresIfIdle();
     }
@@ -209,7 +212,7 @@ final class SendBuffer {
         return notifier == null;
     }
 
-    /** Writes to standard error, because loggers shut down at the same time. */
+    /** Waits briefly for open calls at exit, and warns of the rest. Writes to standard error, because the loggers shut down at the same time. */
     private void warnOfUnsent() {
         try {
             boolean unused = await(open::isEmpty, EXIT_NS);

@@ -10,7 +10,7 @@ import java.util.function.BiConsumer;
 import java.util.function.BiFunction;
 import java.util.function.Function;
 
-/** The future of a {@link Producer#send}, or a stage after it. Notices if its failure reaches the program. */
+/** The future of a {@link Producer#send}, or a stage that depends on one. Records if the program has seen its failure. */
 final class SendFuture<T> extends CompletableFuture<T> {
     private final UnseenFailures.Watch watch;
     private final SendBuffer buffer;

@@ -6,12 +6,12 @@ import java.util.OptionalLong;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One stream among the tails of many.
+ * One stream's entry in the result of {@link TidemarkClient#tails(String, int)} and its variants.
  *
  * @param events oldest first
  * @param complete as {@link Tail#complete}; also false after a problem, or if unread events are lost
  * @param cursor position after the events; empty after a problem
- * @param unread the number of events after the cursor that was given, counted up to 1,000
+ * @param unread the number of events after the cursor that the caller passed, counted up to 1,000
  * @param problem the reason why this stream couldn't be read; else null
  */
 public record StreamTail(

@@ -4,19 +4,15 @@ import java.time.Duration;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Receives the events of a subscription, and news about its connection. All methods are called on the subscription's own thread, one call
- * after the other, in the stream's order. A slow method slows down only its own subscription: little is fetched ahead, and the rest waits
- * in the stream.
+ * Receives the events of a subscription, and reports about its connection. All methods are called on the subscription's own thread, one call after the other,
+ * in the stream's order. A slow method slows down only its own subscription: little is fetched ahead, and the rest waits in the stream.
  *
- * <p>A method that throws ends the subscription: with the exception itself if that is a {@link TidemarkException}, otherwise with
- * {@link TidemarkException#SUBSCRIBER_FAILED}. The cursor then stands before the event at which the method threw.
+ * <p>A method that throws ends the subscription: with the exception itself if that is a {@link TidemarkException}, otherwise with {@link
+ * TidemarkException#SUBSCRIBER_FAILED}. The cursor is then before the event at which the method threw.
  */
 @FunctionalInterface
 public interface Subscriber {
-    /**
-     * Takes one event. When this returns, the subscription's cursor moves behind the event, so that it doesn't come again after a
-     * reconnect.
-     */
+    /** Receives one event. When this method returns, the subscription's cursor moves past the event, so that a reconnect doesn't deliver it again. */
     void event(Event event) throws Exception;
 
     /**
@@ -28,10 +24,10 @@ public interface Subscriber {
     }
 
     /**
-     * Reports that the stream is finished, and that all its events have come. Called in place of {@link #event} for the finish, and also
-     * for a subscription that begins behind it. The subscription then ends without a failure.
+     * Reports that the stream is finished, and that all its events were delivered. Called in place of {@link #event} for the finish, and also for a
+     * subscription that begins after the finish. The subscription then ends without a failure.
      *
-     * @param reason the writer's words, such as {@code done}; {@code idle} if the server has finished the stream
+     * @param reason the writer's text, such as {@code done}; {@code idle} if the server has finished the stream
      */
     default void onFinish(String reason) throws Exception {}
 
@@ -39,12 +35,12 @@ public interface Subscriber {
     default void waiting() throws Exception {}
 
     /**
-     * Reports that all events stored so far have come. From here on events come as they are appended. Also called after each
-     * {@link #fellBehind}, once the subscriber has caught up.
+     * Reports that all events stored so far were delivered. From here on, events are delivered as they are appended. Also called after each {@link
+     * #fellBehind}, once the subscriber has caught up.
      */
     default void caughtUp(String cursor) throws Exception {}
 
-    /** Reports that events are appended faster than this subscriber takes them. They now come from memory or the archive. */
+    /** Reports that events are appended faster than this subscriber handles them. They now come from memory or the archive. */
     default void fellBehind(String cursor) throws Exception {}
 
     /** Reports that order is final up to this id. Only in streams whose events can be provisional. */
@@ -54,8 +50,7 @@ public interface Subscriber {
     default void connected() throws Exception {}
 
     /**
-     * Reports, before the first event, that {@link Follow#tail} with a filter may lack older matches. The subscription goes on. By default
-     * this is logged.
+     * Reports, before the first event, that {@link Follow#tail} with a filter may lack older matches. The subscription continues. By default this is logged.
      *
      * @param next as {@link Tail#next}
      */

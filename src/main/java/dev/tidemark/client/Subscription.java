@@ -13,16 +13,15 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A stream that is being followed, over Server-Sent Events. A subscription lasts until it is closed, the stream is finished, an error comes
- * that doesn't pass, or the subscriber throws. After any other failure the client connects again, behind the last event that the subscriber
- * took.
+ * A stream that is being followed, over Server-Sent Events. A subscription lasts until it is closed, the stream is finished, a permanent error occurs, or the
+ * subscriber throws. After any other failure the client reconnects, and resumes after the last event that the subscriber received.
  *
  * <pre>
- *  connect ──head──> listen ──broken, silent, ended, or an error that may pass──> pause ──> connect
- *     `──an error that doesn't pass──> ended      listen ──such an error, the finish, or the subscriber throws──> ended
+ *  connect ──head──> listen ──broken, silent, ended, or a transient error───────> pause ──> connect
+ *     `──a permanent error──> ended      listen ──a permanent error, the finish, or the subscriber throws──> ended
  * </pre>
  *
- * <p>An error may pass if the server calls it {@code retryable}, or if the status is 408, 429, or 500 and above. So may a 401, if the
+ * <p>An error is transient if the server calls it {@code retryable}, or if the status is 408, 429, or 500 and above. So is a 401, if the
  * client gets a new token.
  *
  * <p>Any thread may call the methods.
@@ -73,8 +72,8 @@ public final class Subscription implements AutoCloseable {
     // ---- for users
 
     /**
-     * The position behind the last event that the subscriber took, or that a filter has passed over. {@link Follow#after} this cursor
-     * continues with the next event, in this process or another. Empty before the first connection.
+     * The position after the last event that the subscriber received, or that a filter has skipped. {@link Follow#after} this cursor continues with the next
+     * event, in this process or another. Empty before the first connection.
      */
     public String cursor() {
         return cursor;
@@ -88,7 +87,10 @@ public final class Subscription implements AutoCloseable {
         return done.copy();
     }
 
-    /** Ends the subscription, and waits until the subscriber's last call has returned. From within such a call, and among {@link Subscriptions}, this returns at once. */
+    /**
+     * Ends the subscription, and waits until the subscriber's last call has returned. Returns at once if called from the subscriber, or if the subscription
+     * belongs to {@link Subscriptions}.
+     */
     @Override
     public void close() {
         stop();
@@ -156,7 +158,7 @@ public final class Subscription implements AutoCloseable {
                         TidemarkException.SUBSCRIBER_FAILED, "the subscriber threw " + failure, false, failure);
     }
 
-    /** Reports the end, unless that was done. */
+    /** Reports the end to the subscriber, unless that was done already. */
     void end(@Nullable Throwable failure) {
         if (done.isDone()) {
             return;
@@ -182,7 +184,7 @@ public final class Subscription implements AutoCloseable {
         return from.query(cursor.isEmpty() && wasAbsent ? "earliest" : cursor);
     }
 
-    /** The request on a shared connection. */
+    /** Returns this subscription's entry in the request of a shared connection. */
     Map<String, String> fields() {
         Map<String, String> fields = Http.with(query(), "stream", stream);
         fields.remove("heartbeat");
@@ -203,7 +205,7 @@ public final class Subscription implements AutoCloseable {
         return null;
     }
 
-    /** Hands any message but an error to the subscriber. */
+    /** Passes any message but an error to the subscriber. */
     void take(String type, JsonFields fields, byte[] json) throws Exception {
         if (!type.equals("hello")) {
             backoff.reset();

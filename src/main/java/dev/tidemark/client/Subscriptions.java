@@ -21,28 +21,28 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Up to 1,000 subscriptions on one connection. Each behaves as if it were alone, and fails alone. All subscribers are called on one daemon
- * thread, so a slow one holds up the others. After a change of the set, the client connects again with the cursors, at most four times a
- * second. Any thread may call the methods.
+ * Up to 1,000 subscriptions on one connection. Each behaves as if it were alone, and fails alone. All subscribers are called on one daemon thread, so a slow
+ * one holds up the others. After a stream is added or removed, the client reconnects with the current cursors, at most four times a second. Any thread may call
+ * the methods.
  */
 public final class Subscriptions implements AutoCloseable {
     static final int STREAMS_MAX = 1_000;
 
     private static final long RECONNECT_MS = 250;
-    /** A response has this long to greet all its streams, before a change of the set replaces it. */
+    /** Time that a connection gets to deliver a first message for each of its streams, before a change of the set replaces the connection. */
     private static final long GREETING_NS = 2_000_000_000;
 
     private final Http http;
     private final CountDownLatch closing = new CountDownLatch(1);
     private final Thread thread = new Thread(this::run, "tidemark-subscriptions");
     private final FollowConnection connection;
-    /** Those whose end isn't reported yet. */
+    /** The subscriptions whose end isn't reported yet. */
     private final Queue<Member> members = new ConcurrentLinkedQueue<>();
 
     private final Map<String, Subscription> byName = new ConcurrentHashMap<>();
     private final Set<String> unanswered = ConcurrentHashMap.newKeySet();
 
-    // used by the own thread only
+    // used only by this object's thread
     private final Map<String, Member> listening = new HashMap<>();
     private final Backoff backoff = Subscription.newBackoff();
 
@@ -74,7 +74,7 @@ public final class Subscriptions implements AutoCloseable {
         thread.start();
     }
 
-    /** A name as the server writes it. */
+    /** Normalizes a stream's name as the server does. */
     static String nameOf(String stream) {
         return Normalizer.normalize(stream, Normalizer.Form.NFC);
     }
@@ -82,11 +82,11 @@ public final class Subscriptions implements AutoCloseable {
     /**
      * Follows one more stream, and returns at once.
      *
-     * @return its subscription. Closing it is the same as {@link #remove}
-     * @throws IllegalStateException if the stream is followed already, if there are 1,000, or after {@link #close}
+     * @return the stream's subscription. Closing it is the same as {@link #remove}
+     * @throws IllegalStateException if the stream is followed already, if 1,000 streams are followed, or after {@link #close}
      */
     public synchronized Subscription add(String stream, Follow from, Subscriber subscriber) {
-        var unused = http.request(Map.of(), "streams", stream); // throws at once if the name is impossible
+        var unused = http.request(Map.of(), "streams", stream); // throws at once if the name is invalid
         String name = nameOf(stream);
         byName.values().removeIf(Subscription::closed);
         if (closed()) {
@@ -112,7 +112,7 @@ public final class Subscriptions implements AutoCloseable {
         }
     }
 
-    /** Ends all subscriptions, and waits for the last call of a subscriber. From within such a call this returns at once. */
+    /** Ends all subscriptions, and waits for the last call of a subscriber. Returns at once if called from a subscriber. */
     @Override
     public void close() {
         refuseMore();
@@ -129,7 +129,7 @@ public final class Subscriptions implements AutoCloseable {
         return closing.getCount() == 0;
     }
 
-    // ---- the own thread
+    // ---- this object's thread
 
     private void run() {
         Throwable failure = null;
@@ -196,7 +196,7 @@ public final class Subscriptions implements AutoCloseable {
         }
     }
 
-    /** Runs on the JDK's timer, because the own thread waits for the response. */
+    /** Closes the connection once the set has changed. The check runs on the JDK's timer, because this object's thread is waiting for the response. */
     private void cutWhenOutdated(CompletableFuture<Void> over, long openedNs) {
         CompletableFuture.delayedExecutor(RECONNECT_MS, TimeUnit.MILLISECONDS, Runnable::run)
                 .execute(() -> {
@@ -259,7 +259,7 @@ public final class Subscriptions implements AutoCloseable {
         });
     }
 
-    /** A subscriber that throws ends its own subscription. The member stays until the next connection, which its end brings about. */
+    /** Calls a subscriber. An exception ends only that subscription. The member stays in the set until the reconnect that its end causes. */
     private void call(Member member, Callable<@Nullable Void> subscriber) {
         try {
             if (!member.subscription.closed()) {

@@ -8,13 +8,13 @@ import org.jspecify.annotations.Nullable;
  * The newest events of a stream.
  *
  * @param events oldest first
- * @param complete false if events that were asked for may be missing, because a keeper or a member didn't answer in time or the answer
- *     reached its greatest size. With a filter, also if the search has stopped early or has met a gap
- * @param cursor position behind all of them; follow from here to get the next events
- * @param missingMembers the members of a spread stream whose events are left out, because they didn't answer in time
- * @param next null unless the search of a filter has stopped early. Then older matches are in the range {@link ReadRange#before} this
- *     cursor, to be read {@link ReadRange#newestFirst}
- * @param gaps those that the search of a filter has met, oldest first
+ * @param complete false if events that were asked for may be missing, because a keeper or a member didn't respond in time or the response reached its size
+ *     limit. With a filter, also if the search has stopped early or has met a gap
+ * @param cursor position after all of these events; follow from here to get the next events
+ * @param missingMembers the members of a spread stream whose events are left out, because they didn't respond in time
+ * @param next null unless the search of a filter has stopped early. Then older matches are in the range {@link ReadRange#before} this cursor, to be read {@link
+ *     ReadRange#newestFirst}
+ * @param gaps the gaps that the search of a filter has met, oldest first
  */
 public record Tail(
         List<Event> events,
@@ -23,12 +23,12 @@ public record Tail(
         List<Integer> missingMembers,
         @Nullable String next,
         List<Gap> gaps) {
-    /** A tail without a filter. */
+    /** Creates a tail that was read without a filter. */
     public Tail(List<Event> events, boolean complete, String cursor, List<Integer> missingMembers) {
         this(events, complete, cursor, missingMembers, null, List.of());
     }
 
-    /** A tail in which no member is missing. */
+    /** Creates a tail in which no member is missing. */
     public Tail(List<Event> events, boolean complete, String cursor) {
         this(events, complete, cursor, List.of());
     }

@@ -30,7 +30,7 @@ final class TailChoice {
 
     private final String generation;
     private final int members;
-    /** The place in each member behind its keys. A member that was silent has none. */
+    /** Each member's position after its keys. A member that didn't respond has no entry. */
     private final Map<Integer, Long> tails = new TreeMap<>();
 
     private final List<Key> keys;
@@ -38,9 +38,9 @@ final class TailChoice {
     private final boolean complete;
 
     /**
-     * @param answers the first phase's answers, by member
+     * @param answers the first phase's responses, by member
      * @param bytesMax greatest size of the events; older ones are left out
-     * @throws JsonFields.Malformed if an answer hasn't the expected form
+     * @throws JsonFields.Malformed if a response doesn't have the expected form
      */
     TailChoice(String generation, int members, int n, long bytesMax, Map<Integer, JsonFields> answers) {
         this.generation = generation;
@@ -49,7 +49,7 @@ final class TailChoice {
         long lowest = answers.values().stream()
                 .mapToLong(answer -> Ids.number(answer.text("frontier")))
                 .reduce(Long.MAX_VALUE, Math::min);
-        // A missing member holds the frontier where all were last known to be.
+        // While a member is missing, the frontier stays at the position that all members were last known to have reached.
         frontier = Math.min(lowest, highest(answers, all ? "newest" : "sealed"));
         long expired = highest(answers, "expired");
         List<Key> named = new ArrayList<>();
@@ -112,10 +112,10 @@ final class TailChoice {
     }
 
     /**
-     * Puts the tail together. A reader who goes on from its cursor gets the events that are left out.
+     * Builds the tail. A reader that continues from its cursor gets the events that are left out.
      *
      * @param payloads the fetched events as JSON, by id
-     * @param silent the members that didn't answer in the second phase
+     * @param silent the members that didn't respond in the second phase
      */
     Tail tail(Map<Long, byte[]> payloads, Set<Integer> silent) {
         Set<Integer> failed = new HashSet<>(silent);

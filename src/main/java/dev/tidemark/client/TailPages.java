@@ -17,7 +17,7 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/** The pages of one call for the tails of many streams. One thread. */
+/** Fetches the pages of one call for the tails of many streams. Not thread-safe. */
 final class TailPages {
     private final Http http;
     private final Tries tries;
@@ -86,7 +86,7 @@ final class TailPages {
         return page;
     }
 
-    /** Asks again for the entries whose problem can pass. At the deadline, they keep their problem. */
+    /** Returns a page's entries, and requests those with a transient problem again. Entries that still fail at the deadline keep their problem. */
     private List<StreamTail> withRetries(JsonFields page) {
         Map<String, StreamTail> entries = new LinkedHashMap<>();
         Map<String, TidemarkException> open = new HashMap<>();

@@ -23,19 +23,19 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One tail of a spread stream, read from the members' owners: first the keys of all members, then the payloads of the newest N. Each phase
- * has one request for each owner. Runs on the caller's thread.
+ * Reads one tail of a spread stream from the members' owners, in two phases: first the keys of all members, then the payloads of the newest N. Each phase has
+ * one request for each owner. Runs on the caller's thread.
  *
- * <p>An owner that fails at once ends the attempt, and the server merges. Later that would double the wait, so the same question goes to a
- * second node. The second node is also asked for the keys of an owner that is silent: only its answer tells an owner that this client can't
- * reach from one that is paused.
+ * <p>If an owner fails at once, the attempt ends, and the server merges instead. After a later failure that would double the wait, so the same request goes to
+ * a second node. The second node is also asked for the keys of a silent owner. Only its response shows if the owner is paused, or just unreachable from this
+ * client.
  */
 final class TailPhases {
     /** Time after which an owner counts as slow. */
     private static final long SLOW_MS = 400;
-    /** Time for a phase, if the earlier steps have used up all. */
+    /** Least time for a phase, even if the earlier steps have used up the timeout. */
     private static final long LATE_MS = 400;
-    /** Time beyond the server's timeout, for the answer of a node that has itself waited for a member. */
+    /** Time beyond the server's timeout, for the response of a node that has itself waited for a member. */
     private static final long GRACE_MS = 100;
 
     /** Time for which the caller's thread reads the responses itself. Slower ones get a thread each. */
@@ -50,7 +50,7 @@ final class TailPhases {
         }
     }
 
-    /** A request about some members, and what became of it. */
+    /** A request about some members, with its tries and its response. */
     private static final class Question {
         final Http owner;
         final List<Integer> members;
@@ -72,7 +72,7 @@ final class TailPhases {
         }
     }
 
-    /** A question on its way to one node. */
+    /** One try of a request, at one node. */
     private final class Sent {
         final Question question;
         final Http node;
@@ -91,9 +91,9 @@ final class TailPhases {
             request = node.request(question.query, "streams", stream, "tail");
         }
 
-        /** Waits for the answer on another thread. */
+        /** Waits for the response on another thread. */
         void aside(long untilNs, BlockingQueue<Reply> replies) {
-            // The phase ends first, so that silence isn't taken for a failure.
+            // The request outlasts the phase, so that silence isn't mistaken for a failure.
             Duration within = Duration.ofNanos(Math.max(0, untilNs - nodes.time.nowNs()) + ns(LATE_MS));
             String generation = layout.generation();
             thread = Nodes.aside(() ->
@@ -118,7 +118,7 @@ final class TailPhases {
         }
     }
 
-    /** The answer of a node; without fields if there is a failure. */
+    /** A node's response, or a failure without fields. */
     private record Reply(
             Question question,
             Http node,
@@ -156,12 +156,14 @@ final class TailPhases {
         return TimeUnit.MILLISECONDS.toNanos(ms);
     }
 
-    /** The layout with the owners that the answers have named. */
+    /** The layout, updated with the owners that the responses have named. */
     Layout layout() {
         return layout;
     }
 
-    /** @throws JsonFields.Malformed if an answer hasn't the expected form */
+    /**
+     * @throws JsonFields.Malformed if a response doesn't have the expected form
+     */
     Tail read(int n) throws GivenUp {
         List<Question> questions = new ArrayList<>();
         owners.forEach((owner, members) -> {
@@ -187,14 +189,14 @@ final class TailPhases {
         return fetch(new TailChoice(layout.generation(), layout.owners().size(), n, layout.bytesMax(), keys), replies);
     }
 
-    /** Asks for each member's events where its keys came from. */
+    /** Fetches each member's chosen events from the node that returned its keys. */
     private Tail fetch(TailChoice choice, List<Reply> keys) throws GivenUp {
         Map<Integer, TailChoice.Run> runs = choice.runs();
         List<Question> questions = new ArrayList<>();
         for (Reply reply : keys) {
             List<Integer> winners =
                     reply.question.members.stream().filter(runs::containsKey).toList();
-            // A node gives each member of a request the same share of the greatest size.
+            // A node divides the size limit evenly among the members of a request.
             if (winners.stream().map(runs::get).anyMatch(run -> run.bytes() >= layout.bytesMax() / winners.size())) {
                 winners.forEach(member -> questions.add(between(reply.node, List.of(member), runs)));
             } else if (!winners.isEmpty()) {
@@ -222,7 +224,7 @@ final class TailPhases {
     // ---- one phase
 
     /**
-     * Asks all questions at once, and returns the answers that come in time.
+     * Sends all requests at once, and returns the responses that come in time.
      *
      * @param hedges true to ask a second node if an owner is slow
      */
@@ -256,7 +258,7 @@ final class TailPhases {
         }
     }
 
-    /** Sends all questions before it reads any answer. */
+    /** Sends all requests before reading any response. */
     private void askOwners(List<Question> questions, long untilNs, BlockingQueue<Reply> replies) {
         List<Sent> begun = new ArrayList<>();
         for (Question question : questions) {
@@ -296,7 +298,7 @@ final class TailPhases {
         }
     }
 
-    /** Asks the client's own URL, or another owner if that URL was asked first. */
+    /** Repeats a request at the client's own URL, or at another owner if that URL was asked first. */
     private void sendAgain(Question question, long untilNs, BlockingQueue<Reply> replies) {
         Http second = question.owner.equals(nodes.home)
                 ? owners.keySet().stream()
@@ -315,7 +317,7 @@ final class TailPhases {
         return sent;
     }
 
-    /** Reads an answer, which must be about one generation of a stream. */
+    /** Parses a response, and throws unless it is about this generation of the stream. */
     static JsonFields fields(byte[] answer, String generation) {
         return TidemarkException.understood("the answer isn't about this stream", () -> {
             JsonFields fields = JsonFields.of(answer);

@@ -18,15 +18,15 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Makes single tries of tails. The usual request offers to read directly. For a spread stream the server then names the members' owners in
- * place of the events, and the client remembers them. If the owners can't be used, the request is sent without the offer. Any thread.
+ * Makes single tries of tail reads. The usual request offers to read from the members' owners directly. For a spread stream, the server then returns the owners
+ * instead of the events, and the client caches them. If the owners can't be used, the request is sent without the offer. Thread-safe.
  */
 final class Tails {
     private static final String DIRECT = "Tidemark-Direct";
     private static final String NOT_A_TAIL = "the answer isn't Tidemark's";
     private static final int LAYOUT_BYTES_MAX = 1 << 20;
 
-    /** The server's answer: the tail, or else the owners. */
+    /** The server's response: the tail, or else the owners. */
     private record Answer<T>(@Nullable T tail, @Nullable JsonFields owners) {}
 
     private final Nodes nodes;
@@ -38,7 +38,7 @@ final class Tails {
         home = nodes.home;
     }
 
-    /** The tail as a whole. */
+    /** Reads a whole tail. */
     Matches tail(String stream, ReadRange range, Duration within) {
         return read(stream, range, within, tail -> new Matches(tail, 0), request -> {
             byte[] body = home.call(request, within).body();
@@ -51,7 +51,7 @@ final class Tails {
         });
     }
 
-    /** Any range as lines. Only a plain tail is read directly. */
+    /** Opens any range as lines of JSON. Only a plain tail is read from the owners directly. */
     InputStream lines(String stream, ReadRange range, Duration within) {
         return read(stream, range, within, Tails::asLines, request -> {
             HttpResponse<InputStream> answer =
@@ -104,7 +104,7 @@ final class Tails {
         return tail;
     }
 
-    /** The tail from the members' owners; null if the server must merge. */
+    /** Reads the tail from the members' owners. Returns null if the server must merge. */
     private @Nullable Tail direct(String stream, Layout layout, int n, long beganNs, Duration within) {
         Map<Http, List<Integer>> owners = new LinkedHashMap<>();
         for (int member = 0; member < layout.owners().size(); member++) {

@@ -25,12 +25,11 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A client of one Tidemark server or cluster. Any thread. Unused connections end by themselves, so only a program that uses
- * {@link Producer#send} has to close its client.
+ * A client of one Tidemark server or cluster. Thread-safe. Unused connections end by themselves, so only a program that uses {@link Producer#send} has to close
+ * its client.
  *
- * <p>Calls wait on the caller's thread. A failed call is retried while that can help, with growing pauses and jitter, until
- * {@link Builder#deadline}. A call that still fails throws {@link TidemarkException}. Only {@link #subscribe} and {@link #consume} call
- * back, each on a thread of its own.
+ * <p>Calls block the caller's thread. A failed call is retried while that can help, with growing pauses and jitter, until {@link Builder#deadline}. A call that
+ * still fails throws {@link TidemarkException}. Only {@link #subscribe} and {@link #consume} call back, each on a thread of its own.
  */
 public final class TidemarkClient implements AutoCloseable {
     private static final Predicate<TidemarkException> ALWAYS = failed -> true;
@@ -56,7 +55,7 @@ public final class TidemarkClient implements AutoCloseable {
     }
 
     /**
-     * A client of the server at a URL such as {@code http://127.0.0.1:8440}.
+     * Creates a client of the server at a URL such as {@code http://127.0.0.1:8440}.
      *
      * @throws IllegalArgumentException if {@code url} isn't such a URL
      */
@@ -65,7 +64,7 @@ public final class TidemarkClient implements AutoCloseable {
     }
 
     /**
-     * Begins a client with other settings than those of {@link #at}.
+     * Returns a builder for a client with other settings than those of {@link #at}.
      *
      * @throws IllegalArgumentException if {@code url} isn't a URL as for {@link #at}
      */
@@ -73,7 +72,7 @@ public final class TidemarkClient implements AutoCloseable {
         return new Builder(url);
     }
 
-    /** Settings of a client. One thread. */
+    /** The settings of a client. Not thread-safe. */
     public static final class Builder {
 
         private final URI base;
@@ -118,7 +117,7 @@ public final class TidemarkClient implements AutoCloseable {
         }
 
         /**
-         * Sets a supplier of tokens that expire. It is asked before the first request and after each 401, by one thread at a time. Calls,
+         * Sets a supplier of tokens that expire. The supplier is called before the first request and after each 401, by one thread at a time. Calls,
          * subscriptions and workers then continue, unless the new token is refused too. If the supplier throws, the call is retried.
          */
         public Builder token(Supplier<String> tokens) {
@@ -143,8 +142,8 @@ public final class TidemarkClient implements AutoCloseable {
         }
 
         /**
-         * Limits the time that one try waits for its answer; 10 s by default. Choose far less than the deadline, or one lost answer uses up
-         * all the time. A read with a filter waits 5 s longer, because a search may be silent for so long.
+         * Limits the time that one try waits for its response; 10 s by default. Choose far less than the deadline, or one lost response uses up all the time. A
+         * read with a filter waits 5 s longer, because a search may be silent for that long.
          */
         public Builder answerWithin(Duration answerWithin) {
             this.answerWithin = positive(answerWithin);
@@ -152,9 +151,9 @@ public final class TidemarkClient implements AutoCloseable {
         }
 
         /**
-         * Decides whether to retry a call that failed and can succeed later; by default always. The predicate is asked on the caller's
-         * thread, before the pause. For an append, {@link TidemarkException#stored} covers all tries so far. Each caller decides for
-         * itself, so the threads of one producer then don't share an append. For {@link Producer#send}, a thread of the client asks.
+         * Decides whether to retry a call that failed and can succeed later; by default always. The predicate is called on the caller's thread, before the
+         * pause. For an append, {@link TidemarkException#stored} covers all tries so far. Each caller decides for itself, so the threads of one producer then
+         * don't share an append. For {@link Producer#send}, a thread of the client calls the predicate.
          */
         public Builder retryIf(Predicate<TidemarkException> retryIf) {
             this.retryIf = retryIf;
@@ -162,12 +161,13 @@ public final class TidemarkClient implements AutoCloseable {
         }
 
         /**
-         * Decides whether tails and producers of spread streams call the nodes that have the members; by default they do. The server
-         * names these nodes, and they get the token. They are never called if the client's URL has a path, over HTTP if that URL has
-         * HTTPS, or at a loopback address if that URL has none. A producer first checks that the node has its stream, which takes the
-         * right to read.
+         * Decides whether tails and producers of spread streams call the nodes that have the members; by default they do. The server names these nodes, and the
+         * client sends them its token. A producer first checks that the node has its stream, which needs the right to read.
          *
-         * <p>If a node can't be reached, the client's own URL does the work, and the node is left alone for 30 s.
+         * <p>No node is called if the client's URL has a path. A node isn't called over HTTP if the client's URL has HTTPS, nor at a loopback address unless
+         * the client's URL has one too.
+         *
+         * <p>If a node is unreachable, the client uses its own URL, and avoids that node for 30 s.
          */
         public Builder direct(boolean direct) {
             this.direct = direct;
@@ -184,8 +184,8 @@ public final class TidemarkClient implements AutoCloseable {
         }
 
         /**
-         * Limits the memory of all open calls of {@link Producer#send}; 32 MiB by default. A call counts its encoded events and 256 bytes. One
-         * that is larger than the limit waits until it is alone.
+         * Limits the memory of all open calls of {@link Producer#send}; 32 MiB by default. A call counts its encoded events and 256 bytes. A call that is
+         * larger than the limit waits until the buffer is empty.
          */
         public Builder bufferBytes(long bufferBytes) {
             if (bufferBytes < 1) {
@@ -213,14 +213,14 @@ public final class TidemarkClient implements AutoCloseable {
 
     // ---- writing
 
-    /** A new producer for a stream, under a random id. The first append creates the stream, if the server allows that. */
+    /** Creates a producer for a stream, under a random id. The first append creates the stream, if the server allows that. */
     public Producer producer(String stream) {
         return new Producer(writing, stream, null, 0, 0, joins);
     }
 
     /**
-     * A producer under an id that was used before, for a program that takes over from an earlier run of itself. From the first append of
-     * the higher epoch on, the server refuses appends of that earlier run.
+     * Creates a producer under an id that was used before, for a program that takes over from an earlier run of itself. From the first append of the higher
+     * epoch on, the server refuses appends of that earlier run.
      *
      * @param id 1 to 200 characters that a header value may hold
      * @param epoch 0 or more, and higher than every epoch that this id had before
@@ -230,9 +230,9 @@ public final class TidemarkClient implements AutoCloseable {
     }
 
     /**
-     * A producer that goes on exactly where an earlier run of the program was cut off. If that run noted {@link Producer#seq} and its
-     * events before each append, this one begins with the same append: the server stores it once. Each call of this producer has
-     * a number of its own, even if several wait.
+     * Creates a producer that continues exactly where an earlier run of the program stopped. If that run saved {@link Producer#seq} and its events before each
+     * append, this run can begin with the same append, which the server stores only once. Each call of this producer has a number of its own, even if several
+     * wait.
      *
      * @param id as for {@link #producer(String, String, long)}
      * @param epoch epoch of the earlier run, 0 or more
@@ -249,12 +249,12 @@ public final class TidemarkClient implements AutoCloseable {
         return new Producer(writing, stream, Objects.requireNonNull(id), epoch, seq, joining);
     }
 
-    /** Does {@link Producer#flush} for all producers of this client. */
+    /** Calls {@link Producer#flush} for all producers of this client. */
     public void flush() {
         writing.buffer.flush(null);
     }
 
-    /** Refuses further calls of {@link Producer#send}, and does {@link #flush}. Other calls, subscriptions and workers go on. */
+    /** Refuses further calls of {@link Producer#send}, and then calls {@link #flush}. Other calls, subscriptions and workers keep working. */
     @Override
     public void close() {
         writing.buffer.close();
@@ -282,7 +282,7 @@ public final class TidemarkClient implements AutoCloseable {
     // ---- reading
 
     /**
-     * The newest events of a stream. Those of a spread stream come from the nodes that have its members: see {@link Builder#direct}.
+     * Reads the newest events of a stream. Those of a spread stream come from the nodes that have its members: see {@link Builder#direct}.
      *
      * @param n number of events, 0 to 10,000; if there are fewer, all are returned
      */
@@ -290,14 +290,14 @@ public final class TidemarkClient implements AutoCloseable {
         return tail(stream, n, View.LIVE);
     }
 
-    /** The newest events of a stream as {@link #tail(String, int)}, in the given view. */
+    /** Like {@link #tail(String, int)}, in the given view. */
     public Tail tail(String stream, int n, View view) {
         return tail(stream, ReadRange.all().newest(n).view(view)).tail();
     }
 
     /**
-     * The newest events whose payload matches. The server's search is bounded, and may stop before it has found {@code n}: see
-     * {@link Tail#next}. Only the client's own URL is called.
+     * Reads the newest events whose payload matches. The server's search is bounded, and may stop before it has found {@code n}: see {@link Tail#next}. Only
+     * the client's own URL is called.
      *
      * @param filter as for {@link ReadRange#filter}
      */
@@ -305,12 +305,12 @@ public final class TidemarkClient implements AutoCloseable {
         return tail(stream, n, View.LIVE, filter);
     }
 
-    /** The newest matches as {@link #tail(String, int, String)}, in the given view. */
+    /** Like {@link #tail(String, int, String)}, in the given view. */
     public Tail tail(String stream, int n, View view, String filter) {
         return search(stream, n, view, filter).tail();
     }
 
-    /** The same as {@link #tail(String, int, View, String)}, with the number of events that the filter couldn't compare. */
+    /** Like {@link #tail(String, int, View, String)}, but also returns the number of events that the filter couldn't compare. */
     public Matches search(String stream, int n, View view, String filter) {
         return tail(stream, ReadRange.all().newest(n).view(view).filter(filter));
     }
@@ -322,22 +322,21 @@ public final class TidemarkClient implements AutoCloseable {
     /**
      * Reads a range of a stream, from archive and live log alike.
      *
-     * @return the events, as soon as the answer has begun; to be closed
-     * @throws TidemarkException for example 404 if there is no such stream, 410 if the position was removed (the field {@code earliest}
-     *     names the oldest event left), 416 if the position is ahead of the stream
+     * @return the events, as soon as the response has begun; the caller must close the reader
+     * @throws TidemarkException for example 404 if there is no such stream, 410 if the position was removed (the field {@code earliest} names the oldest event
+     *     left), 416 if the position is ahead of the stream
      */
     public EventReader read(String stream, ReadRange range) {
         return new EventReader(http, range, tries.call(within -> tails.lines(stream, range, within)));
     }
 
     /**
-     * Follows a stream and returns at once. The subscription survives everything that ends a connection only for a while: restarts of the
-     * server, network failures, proxies.
+     * Follows a stream and returns at once. The subscription reconnects after temporary failures: restarts of the server, network failures, proxies.
      *
      * @return the running subscription, which calls {@code subscriber} on a daemon thread of its own
      */
     public Subscription subscribe(String stream, Follow from, Subscriber subscriber) {
-        var unused = http.request(Map.of(), "streams", stream); // throws at once if the name is impossible
+        var unused = http.request(Map.of(), "streams", stream); // throws at once if the name is invalid
         Subscription subscription = new Subscription(http, stream, from, subscriber);
         subscription.start();
         return subscription;
@@ -346,7 +345,8 @@ public final class TidemarkClient implements AutoCloseable {
     // ---- many streams
 
     /**
-     * The newest events of the streams with a prefix, by name. Pages are fetched as they are reached. One stream's failure is in its entry.
+     * Reads the newest events of each stream with a prefix, sorted by name. Pages are fetched as they are reached. A stream that can't be read has the failure
+     * in its entry.
      *
      * @param n number of events of each stream, 0 to 1,000
      * @throws TidemarkException as {@link #streams}
@@ -355,27 +355,27 @@ public final class TidemarkClient implements AutoCloseable {
         return tails(prefix, n, View.LIVE);
     }
 
-    /** The same as {@link #tails(String, int)}, in the given view. */
+    /** Like {@link #tails(String, int)}, in the given view. */
     public Stream<StreamTail> tails(String prefix, int n, View view) {
         return new TailPages(http, tries, n, view).ofPrefix(prefix);
     }
 
-    /** The same as {@link #tails(String, int)}, for any number of named streams. */
+    /** Like {@link #tails(String, int)}, for any number of named streams. */
     public Stream<StreamTail> tails(Collection<String> streams, int n) {
         return tails(streams, n, View.LIVE);
     }
 
-    /** The same as {@link #tails(Collection, int)}, in the given view. */
+    /** Like {@link #tails(Collection, int)}, in the given view. */
     public Stream<StreamTail> tails(Collection<String> streams, int n, View view) {
         return new TailPages(http, tries, n, view).ofNames(streams, Map.of());
     }
 
-    /** The same as {@link #tails(Collection, int)}, with the number of {@link StreamTail#unread} events after each stream's cursor. */
+    /** Like {@link #tails(Collection, int)}, with the number of {@link StreamTail#unread} events after each stream's cursor. */
     public Stream<StreamTail> tails(Map<String, String> cursors, int n) {
         return new TailPages(http, tries, n, View.LIVE).ofNames(cursors.keySet(), cursors);
     }
 
-    /** Begins an empty set of subscriptions that share a connection and a thread. */
+    /** Creates an empty set of subscriptions that share a connection and a thread. */
     public Subscriptions subscribeMany() {
         Subscriptions subscriptions = new Subscriptions(http);
         subscriptions.start();
@@ -385,8 +385,8 @@ public final class TidemarkClient implements AutoCloseable {
     // ---- consumer groups
 
     /**
-     * Works as one consumer of a group, and returns at once. Creates the group if need be, and waits for a stream that doesn't exist yet. The
-     * worker survives restarts of the server. For more events at a time, see {@link Consume#concurrency}.
+     * Starts a worker as one consumer of a group, and returns at once. Creates the group if need be, and waits for a stream that doesn't exist yet. The worker
+     * survives restarts of the server. To handle several events in parallel, see {@link Consume#concurrency}.
      *
      * @return the running worker, which calls {@code handler} on a daemon thread of its own
      */
@@ -394,24 +394,24 @@ public final class TidemarkClient implements AutoCloseable {
         return consume(stream, group, Consume.defaults(), handler);
     }
 
-    /** Works as {@link #consume(String, String, Handler)}, with other options. */
+    /** Like {@link #consume(String, String, Handler)}, with options. */
     public Worker consume(String stream, String group, Consume options, Handler handler) {
         Worker worker = new Worker(group(stream, group), options, handler);
         worker.start();
         return worker;
     }
 
-    /** The verbs of a group. Asks the server nothing. */
+    /** Returns a handle for the operations on a group. This method sends no request. */
     public Group group(String stream, String name) {
         return new Group(http, tries, stream, name);
     }
 
-    /** The groups of a stream, by name, without their lists of consumers. */
+    /** Lists the groups of a stream by name, without their lists of consumers. */
     public List<GroupInfo> groups(String stream) {
         return groupStatuses(stream).stream().map(GroupStatus::info).toList();
     }
 
-    /** The same as {@link #groups}, with the state of their pending events. */
+    /** Like {@link #groups}, with the state of their pending events. */
     public List<GroupStatus> groupStatuses(String stream) {
         return understood(
                 call(http.request(Map.of(), "streams", stream, "groups")),
@@ -460,16 +460,16 @@ public final class TidemarkClient implements AutoCloseable {
     /**
      * Creates a stream, or merges settings into those of an existing one.
      *
-     * @param settings by name, such as {@code "live_max_events", 1000} or {@code "acceptance_window", "30s"}: strings and whole
-     *     numbers; {@code "adopt"} has a map of these. Null resets a setting; an empty map means the server's defaults
-     * @return true if this call created the stream; false if there was one already, perhaps from an earlier try whose answer was lost
+     * @param settings by name, such as {@code "live_max_events", 1000} or {@code "acceptance_window", "30s"}: strings and whole numbers; {@code "adopt"} has a
+     *     map of these. Null resets a setting; an empty map means the server's defaults
+     * @return true if this call created the stream; false if there was one already, perhaps from an earlier try whose response was lost
      */
     public boolean create(String stream, Map<String, ?> settings) {
         return put(stream, settings).statusCode() == 201;
     }
 
     /**
-     * All settings of a stream, also those that have their defaults, as texts such as {@code 1000} or {@code 30s}.
+     * Returns all settings of a stream, also those that have their defaults, as texts such as {@code 1000} or {@code 30s}.
      *
      * @throws TidemarkException with status 404 if there is no such stream
      */
@@ -482,7 +482,7 @@ public final class TidemarkClient implements AutoCloseable {
         return settingsIn(put(stream, changes));
     }
 
-    /** Erases one event for good. Readers get a blank in its place; see {@link Event#isErased}. */
+    /** Erases one event for good. Readers get a blank instead, which has the id but no payload; see {@link Event#isErased}. */
     public Erased erase(String stream, String id) {
         if (!id.matches("[\\w-]+")) {
             throw new IllegalArgumentException("erase takes the id of an event, not '" + id + "'");
@@ -533,7 +533,7 @@ public final class TidemarkClient implements AutoCloseable {
         }
     }
 
-    /** The place where the stream's archive ends and its live log begins. */
+    /** Returns the point where the stream's archive ends and its live log begins. */
     public Seam seam(String stream) {
         return understood(
                 call(http.request(Map.of(), "streams", stream, "seam")), answer -> Seam.of(JsonFields.of(answer)));
@@ -543,8 +543,8 @@ public final class TidemarkClient implements AutoCloseable {
      * Calls an endpoint that has no method of its own here, without a request body. The server's {@code /openapi.yaml} lists all endpoints.
      *
      * @param method such as {@code GET}; a failed call is retried like any other
-     * @param path segments behind {@code /v1}, such as {@code "streams", "a/b", "audit"}
-     * @return the answer's body as it arrives; to be closed
+     * @param path segments after {@code /v1}, such as {@code "streams", "a/b", "audit"}
+     * @return the response's body as it arrives; the caller must close it
      */
     public InputStream call(String method, Map<String, String> query, String... path) {
         HttpRequest.Builder request = http.request(query, path).method(method, HttpRequest.BodyPublishers.noBody());

@@ -10,23 +10,23 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A refusal by the server, or the failure of a connection. The parts are those of the server's problem (RFC 9457). The {@code type} is a
- * URN: {@code urn:tidemark:problem:…} from the server, {@code urn:tidemark:client:…} for a failure that only the client saw.
+ * A refusal by the server, or the failure of a connection. The fields are those of the server's problem (RFC 9457). The {@code type} is a URN: {@code
+ * urn:tidemark:problem:…} from the server, {@code urn:tidemark:client:…} for a failure that only the client saw.
  */
 public final class TidemarkException extends RuntimeException {
     /** The connection couldn't be made, so nothing was sent. */
     public static final String NOT_CONNECTED = "urn:tidemark:client:not_connected";
-    /** The connection broke, or no answer came in time. */
+    /** The connection broke, or no response came in time. */
     public static final String CONNECTION_LOST = "urn:tidemark:client:connection_lost";
-    /** The connection gave no sign of life for too long, or failed in an unexpected way. */
+    /** The connection was silent for too long, or failed in an unexpected way. */
     public static final String CONNECTION_DEAD = "urn:tidemark:client:connection_dead";
-    /** The answer ended without its end mark. */
+    /** The response ended without its end mark. */
     public static final String CUT = "urn:tidemark:client:cut";
-    /** The server marked its answer as incomplete, for example because Redis is away. */
+    /** The server marked its response as incomplete, for example because Redis is unreachable. */
     public static final String INCOMPLETE = "urn:tidemark:client:incomplete";
     /** Events are missing, and the caller doesn't accept gaps. */
     public static final String GAP = "urn:tidemark:client:gap";
-    /** The answer can't be understood; perhaps another server sent it. */
+    /** The response can't be understood; perhaps another server sent it. */
     public static final String NOT_UNDERSTOOD = "urn:tidemark:client:not_understood";
     /** The calling thread was interrupted while it waited. Its interrupt flag is set again. */
     public static final String INTERRUPTED = "urn:tidemark:client:interrupted";
@@ -89,7 +89,7 @@ public final class TidemarkException extends RuntimeException {
         return new TidemarkException(0, type, detail, retryable, null, 0, null, cause);
     }
 
-    /** The end of a limited wait for a stream. */
+    /** Creates the failure for a stream that still doesn't exist after a limited wait. */
     static TidemarkException stillNoStream(String stream, Duration waited) {
         String detail = "there is no stream '" + stream + "' after " + Reasons.time(waited)
                 + "; it may have expired, or the token may not read it";
@@ -110,7 +110,7 @@ public final class TidemarkException extends RuntimeException {
     }
 
     /**
-     * Reads an answer that isn't a success: problem+json, or whatever a proxy in between sent.
+     * Parses a response that isn't a success: problem+json, or whatever a proxy in between sent.
      *
      * @param retryAfterMs pause that the server asks for, milliseconds
      */
@@ -118,7 +118,9 @@ public final class TidemarkException extends RuntimeException {
         return ofAnswer(status, retryAfterMs, body, "");
     }
 
-    /** @param way words about the request's way, for an answer that isn't Tidemark's */
+    /**
+     * @param way a phrase about the request's redirect or proxy, for the message of a response that isn't Tidemark's
+     */
     static TidemarkException ofAnswer(int status, long retryAfterMs, byte[] body, String way) {
         try {
             JsonFields fields = JsonFields.of(body);
@@ -149,7 +151,7 @@ public final class TidemarkException extends RuntimeException {
         return status == 429 || (status >= 502 && status <= 504);
     }
 
-    /** A copy of this failure to throw where the caller waits, with this one as its cause. */
+    /** Returns a copy of this failure with another {@code stored} and a longer detail. Its cause is this failure, and its stack trace is the caller's. */
     TidemarkException with(@Nullable Stored what, String explanation) {
         return new TidemarkException(status, type, detail + explanation, retryable, what, 0, fields, this);
     }
@@ -161,7 +163,7 @@ public final class TidemarkException extends RuntimeException {
                 : this;
     }
 
-    /** A copy of this failure that stands for a whole call of {@code appendMany}. */
+    /** Returns a copy of this failure for a whole call of {@code appendMany}, with each stream's outcome. */
     TidemarkException ofStreams(Map<String, TidemarkException> failed, Map<String, Appended> appended) {
         String names = failed.entrySet().stream()
                 .limit(STREAMS_SHOWN_MAX)
@@ -196,12 +198,12 @@ public final class TidemarkException extends RuntimeException {
         return status == 400 && Arrays.asList(parameters).contains(field("parameter"));
     }
 
-    /** HTTP status of the answer; 0 if there was none. */
+    /** HTTP status of the response; 0 if there was none. */
     public int status() {
         return status;
     }
 
-    /** Kind of the problem, a URI; {@code about:blank} if the answer wasn't from Tidemark. */
+    /** Kind of the problem, a URI; {@code about:blank} if the response wasn't from Tidemark. */
     public String type() {
         return type;
     }
@@ -216,7 +218,7 @@ public final class TidemarkException extends RuntimeException {
         return retryable;
     }
 
-    /** Tells whether a failed append may have been stored all the same. Null for every other call. */
+    /** Reports if a failed append may have been stored anyway. Null for every other call. */
     public @Nullable Stored stored() {
         return stored;
     }

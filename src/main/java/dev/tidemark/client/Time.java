@@ -2,7 +2,7 @@ package dev.tidemark.client;
 
 import java.util.concurrent.TimeUnit;
 
-/** The clock of the client, and its way to wait; tests supply their own. Any thread. */
+/** The clock of the client, and its way to wait; tests supply their own. Thread-safe. */
 interface Time {
     Time SYSTEM = new Time() {
         @Override
@@ -19,6 +19,6 @@ interface Time {
     /** Nanoseconds of a clock that never goes back. */
     long nowNs();
 
-    /** Waits. */
+    /** Blocks the calling thread for this time. */
     void sleepMs(long ms) throws InterruptedException;
 }

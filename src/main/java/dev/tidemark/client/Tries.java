@@ -9,8 +9,8 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Tries a call until it succeeds, is refused for good, or runs out of time. Only for calls that may be made twice. Any thread; each call
- * waits on the caller's thread.
+ * Tries a call until it succeeds, is refused for good, or runs out of time. Only for calls that may be made twice. Thread-safe; each call waits on the caller's
+ * thread.
  */
 final class Tries {
     private static final long FIRST_WAIT_MS = 50;
@@ -25,7 +25,7 @@ final class Tries {
 
     /**
      * @param deadline time for all tries of a call together; no further try begins after it
-     * @param answerWithin longest wait for the answer of one try
+     * @param answerWithin longest wait for the response of one try
      * @param retryIf asked before each further try
      */
     Tries(Time time, Duration deadline, Duration answerWithin, Predicate<TidemarkException> retryIf) {
@@ -43,12 +43,12 @@ final class Tries {
         return time;
     }
 
-    /** One try that takes at most this time. */
+    /** Returns a policy with a single try of at most this time. */
     Tries once(Duration within) {
         return new Tries(time, within, answerWithin, failed -> false);
     }
 
-    /** The same time for an answer, without a second try. */
+    /** Returns a policy with a single try, and the same time limits. */
     Tries once() {
         return new Tries(time, deadline, answerWithin, failed -> false);
     }
@@ -84,7 +84,7 @@ final class Tries {
                 return call.apply(Duration.ofNanos(Math.min(leftNs, answerWithin.toNanos())));
             } catch (TidemarkException failure) {
                 maybeStored |= mayHaveStored(failure);
-                // The last try may have had no time for an answer. What the server said before tells more.
+                // The last try may have had no time for a response. The server's earlier response is then the more useful error.
                 boolean tooLate = failure.status() == 0 && time.nowNs() >= endNs;
                 TidemarkException e = tooLate && answer != null ? answer : failure;
                 answer = e.status() != 0 || e.type().equals(TidemarkException.INCOMPLETE) ? e : answer;
@@ -105,7 +105,7 @@ final class Tries {
         }
     }
 
-    /** True if a failed call may have had its effect all the same. */
+    /** True if a failed call may have had its effect anyway. */
     static boolean mayHaveStored(TidemarkException e) {
         if (e.stored() != null) {
             return e.stored() == Stored.UNKNOWN;

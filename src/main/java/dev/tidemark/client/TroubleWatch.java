@@ -5,7 +5,10 @@ import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 
-/** Reports the {@code trouble} of a group whose path may be mistyped, each cause once. The loops of a worker share it. */
+/**
+ * Reports the {@code trouble} of a group with {@code due_at} or {@code order_key}, whose path may be mistyped. Each cause is reported once. The loops of a
+ * worker share this object.
+ */
 final class TroubleWatch {
     private static final long PAUSE_NS = 10_000_000_000L;
     private static final Duration WITHIN = Duration.ofSeconds(5);
@@ -24,14 +27,14 @@ final class TroubleWatch {
     void afterTake(Map<String, String> settings, boolean hasEvents) throws Exception {
         if ((settings.containsKey("due_at") || settings.containsKey("order_key")) && isDue(hasEvents)) {
             String trouble = trouble();
-            // The cause stands before the first semicolon, and counts don't change it.
+            // The text before the first semicolon identifies the cause, without its counts.
             if (!trouble.isEmpty() && causes.add(trouble.replaceAll(";.*|^the last .*? no ", ""))) {
                 handler.onTrouble(group + ": " + trouble);
             }
         }
     }
 
-    /** The first events get a look at once. */
+    /** True if the group should be checked now: at the first events, and otherwise once in {@link #PAUSE_NS}. */
     private synchronized boolean isDue(boolean hasEvents) {
         boolean isDue = (hasEvents && !hadEvents) || System.nanoTime() - nextNs >= 0;
         hadEvents |= hasEvents;

@@ -8,11 +8,11 @@ import java.util.Map;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/** The failures of {@link Producer#send} that the program hasn't seen, until a flush raises them. Any thread. */
+/** Keeps the failures of {@link Producer#send} that the program hasn't seen, until a flush throws them. Thread-safe. */
 final class UnseenFailures {
-    /** Further failures of a producer are only counted. */
+    /** Most failures that are kept for a producer. Further ones are only counted. */
     private static final int KEPT_MAX = 16;
-    /** The failures of further producers are counted together, for the client's flush. */
+    /** Most producers with a tally of their own. The failures of further producers are counted together, for the client's flush. */
     private static final int PRODUCERS_MAX = 10_000;
 
     private record Failure(String stream, RuntimeException why) {
@@ -24,7 +24,7 @@ final class UnseenFailures {
     /** The failures of one producer. */
     private static final class Tally {
         final Object key;
-        /** Never empty. */
+        /** The first failures; never empty. */
         final List<Failure> kept = new ArrayList<>(1);
 
         long count;
@@ -72,7 +72,7 @@ final class UnseenFailures {
             }
         }
 
-        /** Notes that the program has got the failure, or will get it. */
+        /** Records that the program has received the failure, or will receive it. */
         void seen() {
             synchronized (UnseenFailures.this) {
                 if (!isSeen && tally != null && failure != null) {
@@ -101,7 +101,7 @@ final class UnseenFailures {
         return new Watch();
     }
 
-    /** Throws and forgets the failures of a producer, or with null of all. */
+    /** Throws and forgets a producer's failures, or those of all producers if {@code producer} is null. */
     synchronized void raise(@Nullable Producer producer) {
         List<Tally> raised = producer == null
                 ? List.copyOf(tallies.values())

@@ -4,7 +4,7 @@ package dev.tidemark.client;
 public enum View {
     /** All acknowledged events. */
     LIVE,
-    /** Only events whose place is final. */
+    /** Only events whose position in the order is final. */
     SEALED;
 
     String text() {

@@ -10,7 +10,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Flow;
 import java.util.concurrent.TimeUnit;
 
-/** The body of a response as it arrives. A read fails if it waits too long; the time between reads doesn't count. One thread. */
+/** The body of a response as it arrives. A read fails if it waits too long; the time between reads doesn't count. Not thread-safe. */
 final class WatchedBody extends FilterInputStream {
     private final Flow.Subscriber<?> source;
     private final Duration silenceMax;
@@ -57,7 +57,7 @@ final class WatchedBody extends FilterInputStream {
         return new HttpTimeoutException("the response stands still");
     }
 
-    /** Closing frees the connection, but doesn't wake the reader in every JDK. */
+    /** Fails the waiting read. Closing alone frees the connection, but doesn't wake the reader in every JDK. */
     private void giveUp() {
         hasTimedOut = true;
         try {

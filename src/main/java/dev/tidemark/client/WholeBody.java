@@ -10,7 +10,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Flow;
 import java.util.concurrent.TimeUnit;
 
-/** Collects the body of a response, and fails if it stands still. The time limit of a request ends with the response's head. */
+/** Collects the body of a response, and fails if the body stalls. A request's own time limit ends with the response's head. */
 final class WholeBody implements Flow.Subscriber<List<ByteBuffer>> {
     private final ByteArrayOutputStream bytes = new ByteArrayOutputStream();
     private final HttpResponse.BodySubscriber<byte[]> outer =

@@ -12,9 +12,9 @@ import java.util.concurrent.atomic.AtomicReference;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One consumer of a group, or with {@link Consume#concurrency} several. Each takes events and calls the handler on its own thread, and
- * extends what it holds meanwhile, so that a slow handler keeps its events. The worker lasts until it is closed, the group has handled all
- * events of a finished stream, or an error comes that doesn't pass. Restarts of the server pass.
+ * One consumer of a group, or with {@link Consume#concurrency} several. Each consumer takes events and calls the handler on its own thread. Meanwhile the
+ * consumer extends its held events, so that a slow handler keeps them. The worker runs until it is closed, the group has handled all events of a finished
+ * stream, or a permanent error occurs. A restart of the server doesn't end the worker.
  *
  * <p>Any thread may call the methods.
  */
@@ -57,8 +57,8 @@ public final class Worker implements AutoCloseable {
     }
 
     /**
-     * Ends the worker. Waits for the handler's calls under way, acknowledges what is done, and gives back the rest, whose deliveries don't
-     * count. A random name leaves the group's consumers. From within the handler this returns at once.
+     * Ends the worker. Waits for the handler's running calls, acknowledges the handled events, and releases the others without counting their deliveries. A
+     * consumer with a random name is removed from the group. Returns at once if called from the handler.
      */
     @Override
     public void close() {
@@ -110,7 +110,7 @@ public final class Worker implements AutoCloseable {
         loops.forEach(WorkerLoop::stop);
     }
 
-    /** The last loop reports the first failure. */
+    /** Records the end of a loop. When the last loop ends, the handler gets the first failure. */
     void ended(@Nullable TidemarkException ofLoop) {
         failure.compareAndSet(null, ofLoop);
         if (running.decrementAndGet() > 0) {

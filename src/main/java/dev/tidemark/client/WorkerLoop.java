@@ -17,19 +17,19 @@ import java.util.concurrent.TimeoutException;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
-/** One consumer of a {@link Worker}. Its thread takes events and calls the handler. A second thread extends what is held meanwhile. */
+/** One consumer of a {@link Worker}. Its thread takes events and calls the handler. A second thread extends the held events meanwhile. */
 final class WorkerLoop {
     private static final long FIRST_PAUSE_MS = 100;
     private static final long LONGEST_PAUSE_MS = 5_000;
     private static final Duration WAIT = Duration.ofSeconds(20);
-    /** The wait of a worker that ends when the group is done, for the events that others hold. */
+    /** The wait of a take with {@link Consume#untilDone}, while other consumers still hold events. */
     private static final Duration SHORT_WAIT = Duration.ofMillis(500);
     /** Longest time between two extensions. Far below the usual {@code ack_wait}, which may be lowered while the worker runs. */
     private static final long EXTEND_MS_MAX = 1_000;
 
     private static final long EXTEND_MS_MIN = 10;
 
-    /** At the end, the wait for a request that is still under way, and the number of such waits. */
+    /** While the loop ends: the time of one wait for a take that is still in flight. {@link #LATE_WAITS_MAX} limits the number of such waits. */
     private static final long LATE_MS = 250;
 
     private static final int LATE_WAITS_MAX = 4;
@@ -54,7 +54,7 @@ final class WorkerLoop {
     private final Thread thread;
     private final CountDownLatch closing = new CountDownLatch(1);
     private final CountDownLatch over = new CountDownLatch(1);
-    /** The gaps of a take that returned after the worker was closed. No other consumer hears of them. */
+    /** The gaps of a take that returned after the worker was closed. The server reports them to no other consumer. */
     private final List<Gap> lateGaps = new CopyOnWriteArrayList<>();
 
     // used by the worker's thread only
@@ -99,7 +99,7 @@ final class WorkerLoop {
 
     // ---- any thread
 
-    /** Ends the loop after the handler's call under way. Doesn't wait. */
+    /** Ends the loop after the handler's running call. Doesn't wait. */
     void stop() {
         closing.countDown();
         boolean unused = waiting.cancel(false);
@@ -114,7 +114,7 @@ final class WorkerLoop {
         return !thread.isAlive() || HandlerCalls.exits(thread) || calls.exits();
     }
 
-    /** Acknowledges what is done, in place of a thread that will never go on. */
+    /** Acknowledges the handled events, because the loop's own thread is stuck in {@code System.exit}. */
     void acknowledgeAtExit() {
         if (thread.isAlive()) {
             var unused = failureOf(() -> acknowledge(group, holding));
@@ -163,7 +163,7 @@ final class WorkerLoop {
         worker.joined(this);
         boolean foundNone = false;
         while (!isClosed()) {
-            // Only a take that doesn't wait carries acknowledgements, so that their answer comes at once.
+            // Only a take that doesn't wait carries acknowledgements, so that their response comes at once.
             Duration wait = !foundNone ? Duration.ZERO : options.untilDone ? SHORT_WAIT : WAIT;
             Group.Taken taken = persist(() -> take(wait));
             holding = new Holding(taken.events());
@@ -208,14 +208,14 @@ final class WorkerLoop {
                 if (waitMax != null && System.nanoTime() - beganNs >= waitMax.toNanos()) {
                     throw TidemarkException.stillNoStream(group.stream(), waitMax);
                 }
-                // All that the stream will have is newer than this worker.
+                // All events of the future stream will be newer than this worker, so "latest" must not skip any.
                 wanted.replace("after", "latest", "earliest");
                 pause(e, 10 * FIRST_PAUSE_MS);
             }
         }
     }
 
-    /** A third of {@code ack_wait}, within bounds. */
+    /** Returns the interval of extensions: a third of {@code ack_wait}, within bounds. */
     private static long extendMs(String ackWait) {
         long ms = ackWait.matches("\\d{1,9}ms")
                 ? Long.parseLong(ackWait.replace("ms", ""))
@@ -225,7 +225,7 @@ final class WorkerLoop {
 
     private Group.Taken take(Duration wait) {
         if (unseen != Unseen.NONE) {
-            // Without this, an ordered group would give later events to their holder first.
+            // Release the unseen events first. Otherwise an ordered group would deliver later events to their holder before them.
             acknowledge(group, holding);
             releases.allHeld(unseen == Unseen.OF_AN_EARLIER_RUN);
         }
@@ -294,7 +294,10 @@ final class WorkerLoop {
         holding.succeeded(event);
     }
 
-    /** In an ordered group, a release makes all held events due. So those before it are acknowledged first, and those behind it dropped. */
+    /**
+     * Reports a failed event to the server. In an ordered group, a release makes all held events due. So the earlier events are acknowledged first, and the
+     * later ones are dropped.
+     */
     private void refuse(Event event, Exception why) throws Exception {
         boolean dead = persist(() -> {
             acknowledge(group, holding);
@@ -335,7 +338,10 @@ final class WorkerLoop {
         }
     }
 
-    /** An answer that can't be read is usually a wrong address. But if Tidemark was here before, the answer was cut, or is a proxy's. */
+    /**
+     * True if a retry may help. An unreadable response usually means a wrong address. But if Tidemark has responded here before, the response was cut off or
+     * came from a proxy.
+     */
     private boolean mayPass(TidemarkException e) {
         return e.retryable()
                 || e.status() >= 500
@@ -351,7 +357,7 @@ final class WorkerLoop {
         }
     }
 
-    /** Acknowledges what is done, for as long as the client's deadline allows, and gives back the rest. */
+    /** Acknowledges the handled events, with retries until the client's deadline, and releases the others. */
     private void leave() throws Exception {
         try {
             acknowledge(patient, holding);
@@ -385,7 +391,7 @@ final class WorkerLoop {
                 releases.untried(holding.open());
             }
         } catch (TidemarkException e) {
-            // The events are due after ack_wait.
+            // The server makes the events due after ack_wait anyway.
         }
     }
 
@@ -393,13 +399,13 @@ final class WorkerLoop {
         try {
             var unused = request.get(LATE_MS, TimeUnit.MILLISECONDS);
         } catch (ExecutionException | TimeoutException e) {
-            // The caller looks again.
+            // The caller checks again.
         }
     }
 
     // ---- the second thread
 
-    /** Looks after the events of a take that lasts: acknowledges those that are done, and extends the others. */
+    /** While the handler works through a take, periodically acknowledges the handled events and extends the others. */
     private void keep(long everyMs) {
         try {
             while (!over.await(everyMs, TimeUnit.MILLISECONDS)) {
@@ -410,7 +416,7 @@ final class WorkerLoop {
                         acknowledge(group, now);
                     }
                 } catch (TidemarkException e) {
-                    // The next round tries again. The worker's own thread meets a failure that lasts.
+                    // The next round tries again. If the failure lasts, the worker's own thread gets it too.
                 }
             }
         } catch (InterruptedException e) {
@@ -435,7 +441,7 @@ final class WorkerLoop {
         }
     }
 
-    /** Leaves the work, because the worker was closed. */
+    /** Thrown to end the loop, because the worker was closed. */
     private static final class Closed extends RuntimeException {
         private static final long serialVersionUID = 1L;
 

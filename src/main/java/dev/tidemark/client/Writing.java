@@ -6,9 +6,9 @@ import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
-/** The parts that all producers of a client use. Any thread. */
+/** The parts that all producers of a client use. Thread-safe. */
 final class Writing {
-    /** Most threads for first tries that no caller waits for. Those that have left their lanes get as many again. */
+    /** Size of each of two pools for batches that no caller waits for: one for first tries, and one for retries after a shared request. */
     private static final int THREADS_MAX = 32;
 
     final Nodes nodes;
@@ -35,7 +35,7 @@ final class Writing {
         return pool;
     }
 
-    /** The threads for a batch on its stream's own route. Batches with a waiting caller are few, and never wait for a thread. */
+    /** Returns the threads that send a batch on its stream's own route. Batches with a waiting caller are few, and never wait for a thread. */
     Executor threads(AppendBatch batch, boolean hasLeftItsLane) {
         return batch.isAwaited() ? Nodes.SENDERS : hasLeftItsLane ? retries : firstTries;
     }

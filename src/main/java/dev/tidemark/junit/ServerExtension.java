@@ -20,11 +20,11 @@ import org.junit.jupiter.api.extension.ExtensionContext;
 import org.junit.jupiter.api.extension.ParameterContext;
 import org.junit.jupiter.api.extension.ParameterResolver;
 
-/** The work behind {@link TidemarkServer}. JUnit keeps the server of each test class, so this object has no state. */
+/** The JUnit extension that implements {@link TidemarkServer}. JUnit's store keeps the server of each test class, so this object has no state. */
 final class ServerExtension implements BeforeAllCallback, AfterAllCallback, ParameterResolver {
     private static final ExtensionContext.Namespace OURS = ExtensionContext.Namespace.create(ServerExtension.class);
 
-    /** A server with the directory that it has to itself. */
+    /** A running server and its temporary directory. */
     private record Running(Server server, Path directory) {}
 
     @Override
@@ -34,7 +34,7 @@ final class ServerExtension implements BeforeAllCallback, AfterAllCallback, Para
 
     @Override
     public void afterAll(ExtensionContext context) {
-        // A nested class has none of its own.
+        // A nested class has no server of its own.
         Running running = context.getStore(OURS).remove(Running.class, Running.class);
         if (running != null) {
             running.server.stop();
@@ -54,7 +54,10 @@ final class ServerExtension implements BeforeAllCallback, AfterAllCallback, Para
         return parameter.getParameter().getType() == URI.class ? URI.create(url) : TidemarkClient.at(url);
     }
 
-    /** The server of the test class. The constructor of a class with one instance for all tests may ask for it before {@link #beforeAll}. */
+    /**
+     * Returns the server of the test class, and starts it if necessary. The constructor of a class with one instance for all tests may ask for the server
+     * before {@link #beforeAll}.
+     */
     private static Running running(ExtensionContext context) {
         ExtensionContext.Store store = context.getStore(OURS);
         Running running = store.get(Running.class, Running.class);

@@ -2,7 +2,7 @@ package dev.tidemark.client.wire;
 
 import java.util.SplittableRandom;
 
-/** Growing pauses between tries, with jitter so that many clients don't come back at once. One thread. */
+/** Growing pauses between tries, with jitter so that many clients don't come back at once. Not thread-safe. */
 public final class Backoff {
     private final long firstMs;
     private final long mostMs;

@@ -5,7 +5,7 @@ import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.util.concurrent.Flow;
 
-/** The body of a request, for any HTTP client. A {@link SocketHttpClient} takes no other kind. */
+/** The body of a request, for any HTTP client. A {@link SocketHttpClient} accepts no other kind. */
 public final class BytesBody implements HttpRequest.BodyPublisher {
     final byte[] bytes;
 
@@ -13,7 +13,7 @@ public final class BytesBody implements HttpRequest.BodyPublisher {
         this.bytes = bytes;
     }
 
-    /** The body with a value as {@link JsonText#write} writes it. */
+    /** Creates a body with the value's JSON; see {@link JsonText#write}. */
     public static BytesBody json(Object value) {
         return new BytesBody(JsonText.write(value).getBytes(StandardCharsets.UTF_8));
     }

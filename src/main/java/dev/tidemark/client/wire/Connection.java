@@ -22,11 +22,11 @@ import javax.net.ssl.SSLSocket;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A blocking connection, and the pool of idle ones. An interrupt ends each wait, because the socket is a channel's. A timer closes the socket
- * at its time limit, so that the limit also covers writes. One thread at a time, but for {@link #close}.
+ * A blocking connection, and the pool of idle ones. An interrupt ends each wait, because the socket belongs to a channel. A timer closes the socket at its time
+ * limit, so that the limit also covers writes. One thread at a time, except for {@link #close}.
  */
 final class Connection {
-    /** For all clients together, so that a program that makes many clients keeps few sockets. */
+    /** Most idle connections of all clients together, so that a program with many clients keeps few sockets. */
     static final int IDLE_MAX = 256;
 
     static final long NO_LIMIT_NS = Long.MAX_VALUE / 4;
@@ -38,7 +38,7 @@ final class Connection {
             return !tls && proxy.type() == Proxy.Type.HTTP;
         }
 
-        // The generated methods would add to the start of each command.
+        // Replaces the record's generated equals, whose first use would slow down the start of each command.
         boolean isSame(Route other) {
             return client.equals(other.client)
                     && tls == other.tls
@@ -48,7 +48,7 @@ final class Connection {
         }
     }
 
-    /** The last one used comes first. Guarded by itself. */
+    /** The idle connections, most recently used first. Guarded by itself. */
     private static final Deque<Connection> IDLE = new ArrayDeque<>();
 
     private static final ScheduledThreadPoolExecutor TIMER =
@@ -63,7 +63,7 @@ final class Connection {
     private final Route route;
     private final Socket plain;
 
-    /** The same socket, or TLS over that. */
+    /** The socket for requests: {@link #plain}, or TLS on top of that. */
     Socket socket;
 
     // guarded by this
@@ -81,7 +81,7 @@ final class Connection {
 
     void open() throws IOException {
         try {
-            // The timer comes first, but can't end a tunnel's wait for its proxy.
+            // The timer normally fires first. This timeout ends a tunnel's wait for its proxy, which the timer can't.
             plain.connect(peer(), (int) route.client.connectWithin.toMillis() * 2);
             plain.setTcpNoDelay(true);
         } catch (IOException e) {
@@ -93,7 +93,7 @@ final class Connection {
             SSLParameters checks = secure.getSSLParameters();
             checks.setEndpointIdentificationAlgorithm("HTTPS");
             if (!name.matches("[\\d.]+|.*:.*")) {
-                // A socket by itself leaves out a name without a dot.
+                // By default, a socket sends no SNI for a name without a dot.
                 checks.setServerNames(List.of(new SNIHostName(name)));
             }
             secure.setSSLParameters(checks);
@@ -152,7 +152,7 @@ final class Connection {
         return isOverdue;
     }
 
-    /** Never blocks, and ends the wait of another thread. */
+    /** Closes the connection without blocking, and ends any wait of another thread. */
     synchronized void close() {
         cancelAlarm();
         synchronized (IDLE) {
@@ -192,7 +192,7 @@ final class Connection {
         }
     }
 
-    /** False after the server's close, or bytes that nobody asked for. An append on such a connection would end in doubt. */
+    /** False if the server has closed the connection, or has sent unexpected bytes. An append on such a connection would end in doubt. */
     private boolean isQuiet() {
         try {
             SocketChannel channel = plain.getChannel();

@@ -20,14 +20,13 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One request of a {@link SocketHttpClient}, on the caller's thread. It fails with the exceptions of the JDK's client. Only a GET is ever sent
- * twice.
+ * One request of a {@link SocketHttpClient}, on the caller's thread. It fails with the exceptions of the JDK's client. Only a GET is ever sent twice.
  *
- * <p>A caller may {@link #begin} several, and then {@link #poll} each. Another thread may {@link #finish} one that takes longer. One thread at
- * a time, but for {@link #abandon}.
+ * <p>A caller may {@link #begin} several, and then {@link #poll} each. Another thread may {@link #finish} one that takes longer. One thread at a time, except
+ * for {@link #abandon}.
  */
 public final class Fetch {
-    /** A channel keeps a native buffer of each write's size for its thread. */
+    /** Largest single write, because a channel keeps a native buffer of that size for its thread. */
     private static final int WRITE_BYTES_MAX = 64 << 10;
 
     private static final String AGENT = "Java-http-client/" + System.getProperty("java.version");
@@ -68,7 +67,7 @@ public final class Fetch {
         }
     }
 
-    /** Waits for the response to {@link #begin}. Null if that isn't whole by then, or has failed. */
+    /** Waits for the response to {@link #begin}. Returns null if the response isn't complete by then, or has failed. */
     public @Nullable HttpResponse<byte[]> poll(long untilNs) {
         try {
             Connection open = Objects.requireNonNull(connection);
@@ -141,7 +140,9 @@ public final class Fetch {
         return Objects.requireNonNull(response);
     }
 
-    /** @param isPatient true if the time counts anew after each piece of the request */
+    /**
+     * @param isPatient true to restart the time limit after each write of the request
+     */
     void awaitHead(long withinNs, boolean isPatient) throws IOException {
         long beganNs = System.nanoTime();
         if (Thread.currentThread().isInterrupted()) {

@@ -9,8 +9,8 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The top-level members of one JSON object, as raw bytes. A payload comes out exactly as it went in, with every digit of every number. A
- * member is decoded only when somebody asks for its text. Immutable as long as nobody writes into the bytes.
+ * The top-level members of one JSON object, as raw bytes. So a payload stays exactly as it was sent, with every digit of every number. A member is decoded only
+ * when its text is requested. Immutable as long as no caller changes the returned bytes.
  */
 public final class JsonFields {
     /** Thrown for JSON that isn't of the expected form. */
@@ -67,8 +67,8 @@ public final class JsonFields {
     }
 
     /**
-     * True if the bytes are one value, as far as brackets and strings tell. Such bytes can stand in another object without changing
-     * anything around them. They may still be malformed JSON.
+     * True if the bytes are one value, judged only by brackets and strings. Such bytes can be embedded in another object without changing anything around them.
+     * They may still be malformed JSON.
      */
     public static boolean isOneValue(byte[] json) {
         try {
@@ -102,13 +102,13 @@ public final class JsonFields {
         return array == null ? List.of() : elements(array);
     }
 
-    /** The same for an array of objects. */
+    /** Like {@link #array}, for an array of objects. */
     public List<JsonFields> objects(String key) {
         return array(key).stream().map(JsonFields::of).toList();
     }
 
     /**
-     * The same for an array of whole numbers.
+     * Like {@link #array}, for an array of whole numbers.
      *
      * @throws Malformed if an element is something else
      */
@@ -135,7 +135,7 @@ public final class JsonFields {
         return written.equals("null") ? null : written;
     }
 
-    /** The same as {@link #text(String)}, with {@code absent} in place of null. */
+    /** Like {@link #text(String)}, with {@code absent} in place of null. */
     public String text(String key, String absent) {
         String text = text(key);
         return text == null ? absent : text;
@@ -198,7 +198,7 @@ public final class JsonFields {
             return Arrays.copyOfRange(json, skipValue(), at);
         }
 
-        /** Returns the value's start. */
+        /** Skips one value, and returns the index of its start. */
         int skipValue() {
             skipSpace();
             int start = at;

@@ -5,7 +5,7 @@ import java.io.InputStream;
 import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 
-/** Reads the lines of a byte stream. A line ends at LF, CRLF or the end of the stream, and is returned without that end. One thread. */
+/** Reads the lines of a byte stream. A line ends at LF, CRLF or the end of the stream, and is returned without that end. Not thread-safe. */
 public final class LineReader {
     private static final int FIRST_BUFFER_BYTES = 64 << 10;
 
@@ -44,7 +44,7 @@ public final class LineReader {
         return line;
     }
 
-    /** Number of the line that {@link #next} gave last, from 1. */
+    /** Number of the line that {@link #next} returned last, from 1. */
     public long number() {
         return number;
     }
@@ -54,7 +54,7 @@ public final class LineReader {
         return bytesRead;
     }
 
-    /** True if {@link #next} can answer without waiting for a sender that has paused. */
+    /** True if {@link #next} can return without waiting for a sender that has paused. */
     public boolean ready() throws IOException {
         while (lineFeed() < 0 && !ended) {
             if (in.available() <= 0) {

@@ -16,7 +16,7 @@ import org.jspecify.annotations.Nullable;
 
 /** Reads one HTTP/1 response. A read that times out loses nothing. One thread at a time. */
 final class ResponseReader {
-    /** The limit of the JDK's client. */
+    /** Largest head of a response, as in the JDK's client. */
     private static final int HEAD_BYTES_MAX = 384 << 10;
 
     private static final int PIECE_BYTES = 64 << 10;
@@ -119,7 +119,7 @@ final class ResponseReader {
         };
     }
 
-    /** Passes over lines without a name, and over those that continue a value. No header of ours is folded. */
+    /** Parses a header. Skips lines without a name, and continuation lines, because Tidemark never wraps a header. */
     private State header(String line) {
         int colon = line.indexOf(':');
         if (colon > 0 && line.charAt(0) > ' ') {

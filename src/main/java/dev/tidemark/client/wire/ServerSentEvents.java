@@ -8,9 +8,8 @@ import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reads the messages of an event stream, as defined by the WHATWG's HTML standard. Each line is a field, and an empty line ends a message.
- * A message that isn't ended when the stream ends is dropped. Lines end at LF or CRLF. The fields {@code id} and {@code retry} and comments
- * are skipped. One thread.
+ * Reads the messages of an event stream, as defined by the WHATWG's HTML standard. Each line is a field, and an empty line ends a message. A message that isn't
+ * ended when the stream ends is dropped. Lines end at LF or CRLF. The fields {@code id} and {@code retry} and comments are skipped. Not thread-safe.
  */
 public final class ServerSentEvents {
     /** Type of a message that doesn't name its type. */
@@ -65,7 +64,7 @@ public final class ServerSentEvents {
         return at;
     }
 
-    /** The field's value: the bytes behind the colon and one space. */
+    /** The field's value: the bytes after the colon and one space. */
     private static byte[] value(byte[] line, int colon) {
         int from = Math.min(colon + 1, line.length);
         return Arrays.copyOfRange(line, from < line.length && line[from] == ' ' ? from + 1 : from, line.length);

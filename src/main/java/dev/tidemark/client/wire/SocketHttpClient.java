@@ -29,16 +29,16 @@ import javax.net.ssl.SSLParameters;
 import org.jspecify.annotations.Nullable;
 
 /**
- * HTTP/1.1 over blocking sockets. The JDK's client hands each request between threads, which costs several times the request, and it takes
- * longer to start than all the rest of a short command. Any thread.
+ * HTTP/1.1 over blocking sockets. The JDK's client passes each request between threads, which costs several times as much as the request itself. That client
+ * also takes longer to start than all the rest of a short command. Thread-safe.
  *
- * <p>Small calls use {@link #fetch}. The commands also use {@link #send}, which reads each response on a thread of its own, no faster than
- * its subscriber asks. There, the timeout of a request limits each wait for the server, and never the whole response.
+ * <p>Small calls use {@link #fetch}. The commands also use {@link #send}, which reads each response on a thread of its own, no faster than its subscriber asks.
+ * There, the timeout of a request limits each wait for the server, and never the whole response.
  */
 public final class SocketHttpClient extends HttpClient {
     /** Longest wait for more of a response, for requests without a time of their own. Servers send a heartbeat much sooner. */
     private static final Duration SILENCE_MAX = Duration.ofSeconds(60);
-    /** Less than a server or nginx allows by default. */
+    /** Longest time for which an idle connection is kept. This is less than a Tidemark server or nginx allows by default. */
     private static final Duration IDLE_MAX = Duration.ofSeconds(30);
 
     final Duration connectWithin;
@@ -147,7 +147,10 @@ public final class SocketHttpClient extends HttpClient {
             }
         }
 
-        /** Waits for demand before it reads. A subscriber that learns of a failure earlier drops the pieces that it holds. */
+        /**
+         * Waits for demand, and then reads a piece. Reading ahead could find a failure early, and the subscriber would then drop the pieces that it still
+         * holds.
+         */
         private @Nullable ByteBuffer nextWanted() throws IOException {
             wanted.acquireUninterruptibly();
             return fetch.next(silenceNs);
