@@ -11,7 +11,7 @@ import java.util.List;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
-/** Gives an event loop to the {@link Adopter} of a source, and to the {@link KeyFinder} if there are rules. */
+/** Provides the event loop for the {@link Adopter} of a source, and for the {@link KeyFinder} if there are rules. */
 public final class AdoptVerticle extends VerticleBase {
     private final Ports ports;
     private final String source;
@@ -21,7 +21,7 @@ public final class AdoptVerticle extends VerticleBase {
     private volatile @Nullable KeyFinder finder;
 
     /**
-     * The surroundings of an adopter.
+     * The dependencies of an adopter.
      *
      * @param safe nothing above this mark is trimmed
      * @param ownPrefix beginning of Tidemark's own keys, which no rule matches

@@ -30,30 +30,30 @@ final class AdoptedStream {
     final String key;
     LiveStream stream;
     Adoption adoption;
-    /** The place up to which the key was read; null before the stream was opened. */
+    /** The position up to which the key was read; null before the stream was opened. */
     @Nullable
     Place place;
 
     Progress progress = Progress.NONE;
 
-    /** Null before the stream was opened. */
+    /** Stores the key's state; null before the stream was opened. */
     @Nullable
     Notes notes;
 
     final Origin origin;
 
-    /** True until the first look at the key of a stream that has neither an ordinal nor a note. */
+    /** True until the first poll of a stream that has neither an ordinal nor a stored key state. */
     boolean unseen;
 
     /** True if an earlier process created the stream, and the last one was killed. */
     boolean inherited;
 
-    /** True until the first look at the key of a stream that was restored, and may have had more than its copy. */
+    /** True until the first poll of a stream that was restored, and may have had more events than its copy. */
     boolean inDoubt;
 
     /** Entries that are too large for the archive. Nothing is trimmed from the first one on. */
     final NavigableSet<Position> tooLarge = new TreeSet<>();
-    /** True if {@link #tooLarge} has those from before the start, too. Nothing is trimmed before that. */
+    /** True if {@link #tooLarge} includes the entries from before the start. Nothing is trimmed until then. */
     boolean knowsTooLarge;
 
     Backlog backlog = new Backlog();
@@ -75,9 +75,9 @@ final class AdoptedStream {
     boolean away;
 
     boolean removed;
-    /** Those who wait for the end of a poll that began after they asked. */
+    /** The callers that wait for the end of a poll which began after their request. */
     final List<Promise<Boolean>> awaiting = new ArrayList<>();
-    /** Time until the next poll if Redis doesn't tell of changes. */
+    /** Time until the next poll if Redis doesn't report changes. */
     long quietMs;
     /** True if the key has our consumer group, as far as is known. */
     boolean grouped;
@@ -99,14 +99,14 @@ final class AdoptedStream {
         this.key = adoption.key();
     }
 
-    /** Takes what the stream has, and returns the place behind that. */
+    /** Initializes the state from the end of the opened stream, and returns the position at which reading continues. */
     Place opened(TakeIn.Opened end, Notes its) {
         TakeIn.Entry newest = end.newest();
         KeyNote note = end.note();
         unseen = newest == null && note == null;
         inherited = !end.isNew() && end.afterKill();
         inDoubt = !end.isNew() && end.inDoubt() && (note == null || note.isCopy());
-        // The kill came between a fold and its note.
+        // The kill came after a fold, and before the key's state was stored.
         inDoubt |= inherited && note != null && !note.isCopy() && note.isOvertakenBy(end.reached());
         Place opened = unseen ? origin.start() : Place.behind(newest);
         if (note != null && newest == null) {
@@ -126,7 +126,7 @@ final class AdoptedStream {
         return opened;
     }
 
-    /** Notes that the archive has everything up to W. */
+    /** Records that the archive has everything up to a position. */
     void archived(Position through) {
         watermark = Position.max(watermark, through);
         backlog.archived(through);
@@ -135,25 +135,25 @@ final class AdoptedStream {
         }
     }
 
-    /** The progress if the key is gone or another one: only the key could have told what a stream in doubt lacks. */
+    /** The progress if the key is gone or was replaced. A stream in doubt then counts as lacking entries, because only the key could have ruled that out. */
     Progress withoutKey() {
         return inDoubt ? progress.owing(progress.reached().next()) : progress;
     }
 
-    /** Writes what is left of the notes, and ends their writing. */
+    /** Flushes the key's state, and ends its writing. */
     Future<Void> finishNotes() {
         Notes last = notes;
         return last == null ? Future.succeededFuture() : last.flush().onComplete(written -> last.end());
     }
 
-    /** Tells those who wait for a poll whether all is taken in. */
+    /** Completes the callers that wait for a poll, with true if all entries were read. */
     void answer(boolean isTakenIn) {
         List<Promise<Boolean>> asked = List.copyOf(awaiting);
         awaiting.clear();
         asked.forEach(one -> one.complete(isTakenIn));
     }
 
-    /** Ends the writing of notes, because the stream is deleted or renamed. */
+    /** Ends the writing of the key's state, because the stream is deleted or renamed. */
     void endNotes() {
         if (notes != null) {
             notes.end();
@@ -193,12 +193,12 @@ final class AdoptedStream {
         return adoption.hold() || hasWindow();
     }
 
-    /** The position up to which entries may be trimmed. One that is too large for the archive stays, and so does all behind it. */
+    /** The position up to which entries may be trimmed. An entry that is too large for the archive stays, and so do all entries after it. */
     Position trimmable() {
         return tooLarge.isEmpty() ? watermark : Position.min(watermark, tooLarge.first());
     }
 
-    /** Shows people the first entry that is too large. */
+    /** Publishes the first entry that is too large in the stream's status. */
     void showTooLarge() {
         figures.tooLarge = tooLarge.isEmpty() ? Position.ZERO : tooLarge.first();
         figures.show();
@@ -214,7 +214,7 @@ final class AdoptedStream {
         return entryBytes;
     }
 
-    /** Lets the next page have about {@link #PAGE_BYTES}, if its entries are like these. It grows slowly, in case they aren't. */
+    /** Sizes the next page to about {@link #PAGE_BYTES}, assuming entries like these. The page grows gradually, in case later entries are larger. */
     void read(List<SourceEntry> entries) {
         int largest = 0;
         for (SourceEntry entry : entries) {

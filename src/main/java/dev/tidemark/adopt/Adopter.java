@@ -23,8 +23,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Reads the keys of one source, and trims them if that is wanted. Redis tells which keys have changed, and each of these is polled until its
- * end. Some polls are under way at a time, one a key. Belongs to one event loop; the public methods may be called on any thread.
+ * Reads the keys of one source, and trims them if that is configured. Redis reports which keys have changed, and each of these is polled up to its end. Several
+ * polls run at a time, at most one for each key. Belongs to one event loop; the public methods may be called on any thread.
  */
 public final class Adopter implements SourceLink.Listener {
     private static final Logger LOG = LoggerFactory.getLogger(Adopter.class);
@@ -32,7 +32,7 @@ public final class Adopter implements SourceLink.Listener {
     private static final long RETRY_MS = 1_000;
     private static final long RECONNECT_MS_MIN = 100;
     private static final long RECONNECT_MS_MAX = 5_000;
-    /** Shortest and longest time between two polls of a key if Redis doesn't tell of changes. */
+    /** Shortest and longest time between two polls of a key if Redis doesn't report changes. */
     private static final long ACTIVE_MS = 50;
 
     private static final long QUIET_MS = 5_000;
@@ -56,7 +56,7 @@ public final class Adopter implements SourceLink.Listener {
 
     /** Makes streams of keys that match a rule; null if there is no rule. Set before the start. */
     private @Nullable KeyFinder finder;
-    /** True once there was a stream to take in, or a rule. */
+    /** True once there was an adopted stream or a rule, so that a connection is needed. */
     private boolean wanted;
 
     private @Nullable SourceLink link;
@@ -94,7 +94,7 @@ public final class Adopter implements SourceLink.Listener {
         finder = search;
     }
 
-    /** Begins the work. It connects when there is a rule or a stream to take in, and then goes on trying. */
+    /** Starts the adopter. It connects once there is a rule or an adopted stream, and keeps retrying from then on. */
     public void start() {
         loop.schedule(BEAT_MS, this::beat);
         if (finder != null) {
@@ -103,7 +103,7 @@ public final class Adopter implements SourceLink.Listener {
         }
     }
 
-    /** Ends all reading. What was taken stays; the rest is read after the next start. */
+    /** Ends all reading. Entries that were read stay; the rest is read after the next start. */
     public Future<Void> stop() {
         Promise<Void> ended = Promise.promise();
         loop.post(() -> {
@@ -123,7 +123,7 @@ public final class Adopter implements SourceLink.Listener {
         return ended.future();
     }
 
-    /** Begins to take in a key, or goes on with it. Called again, it changes the rules for trimming. */
+    /** Begins or resumes reading a key. A further call changes the rules for trimming. */
     public void adopt(LiveStream stream, Adoption adoption) {
         loop.post(() -> {
             AdoptedStream known = byId.get(stream.id());
@@ -155,7 +155,7 @@ public final class Adopter implements SourceLink.Listener {
     /**
      * Ends the adoption of a deleted stream, and removes our consumer group. The key stays as it is.
      *
-     * @return fails, naming the group that is left, if Redis is away or refuses
+     * @return fails, naming the group that is left, if Redis is unreachable or refuses
      */
     public Future<Void> leave(LiveStream stream) {
         Promise<Void> left = Promise.promise();
@@ -192,7 +192,7 @@ public final class Adopter implements SourceLink.Listener {
         trims.forget(stream);
     }
 
-    /** Notes that the archive has everything up to {@code watermark}. Called after each fold. */
+    /** Records that the archive has everything up to {@code watermark}. Called after each fold. */
     public void archived(LiveStream stream, Position watermark) {
         loop.post(() -> {
             AdoptedStream known = byId.get(stream.id());
@@ -210,7 +210,7 @@ public final class Adopter implements SourceLink.Listener {
         });
     }
 
-    /** Polls the key of a stream. True when all is taken in that the key has now; false if this source has no such stream, yet or any more. */
+    /** Polls the key of a stream. True once all entries that the key has now are read; false if this source has no such stream. */
     public Future<Boolean> poll(LiveStream stream) {
         Promise<Boolean> ended = Promise.promise();
         loop.post(() -> {
@@ -226,7 +226,7 @@ public final class Adopter implements SourceLink.Listener {
         return ended.future();
     }
 
-    /** Lets an entry be trimmed that is too large for the archive. False if there is none with this id. */
+    /** Allows the trim of an entry that is too large for the archive. False if there is none with this id. */
     public Future<Boolean> release(LiveStream stream, Position id) {
         Promise<Boolean> released = Promise.promise();
         loop.post(() -> {
@@ -240,7 +240,7 @@ public final class Adopter implements SourceLink.Listener {
         return released.future();
     }
 
-    /** Asks Redis what the consumer groups of an adopted key have left to do. Fails if Redis or the key is away. */
+    /** Asks Redis what the consumer groups of an adopted key have left to do. Fails if Redis is unreachable, or the key is missing. */
     public Future<SourceGroups> groups(LiveStream stream) {
         Promise<SourceGroups> found = Promise.promise();
         loop.post(() -> {
@@ -260,7 +260,7 @@ public final class Adopter implements SourceLink.Listener {
         return known == null ? AdoptionStatus.NONE : known.figures.shown();
     }
 
-    /** True if a stream takes in this key. */
+    /** True if a stream has adopted this key. */
     public boolean has(String key) {
         return byKey.containsKey(key);
     }
@@ -270,7 +270,7 @@ public final class Adopter implements SourceLink.Listener {
         return byKey.isEmpty();
     }
 
-    /** Sentences about this source that an operator should know: it is away, doesn't tell of changes, or has settings that lose entries. */
+    /** Warnings for an operator: the source is unreachable, doesn't report changes, or has settings that lose entries. */
     public List<String> warnings() {
         return warnings;
     }
@@ -285,12 +285,12 @@ public final class Adopter implements SourceLink.Listener {
         return reader.fullPolls.sum();
     }
 
-    /** Number of entries since the start that went away before they were read. A loss of unknown size counts as one. */
+    /** Number of entries since the start that were removed before they were read. A loss of unknown size counts as one. */
     public long lostEvents() {
         return reader.lostEvents.sum();
     }
 
-    /** Number of keys since the start that a rule found, and that went away before they were read. */
+    /** Number of keys since the start that a rule found, and that were removed before they were read. */
     public long goneKeys() {
         return reader.goneKeys.sum() + (finder == null ? 0 : finder.gone());
     }
@@ -382,7 +382,7 @@ public final class Adopter implements SourceLink.Listener {
 
     // ---- polls ----
 
-    /** Starts as many polls as there may be. */
+    /** Starts as many polls as the limit allows. */
     private void pump() {
         if (pumping) {
             return;
@@ -473,7 +473,7 @@ public final class Adopter implements SourceLink.Listener {
         }
     }
 
-    /** Looks again at keys in which time or a consumer group may have made room, and at those that were only polled shortly for a while. */
+    /** Trims again the keys in which time or a consumer group may have made room. Schedules a full poll of keys that have had only short polls for a while. */
     private void beat() {
         if (!stopped) {
             trims.left().forEach(this::trim);

@@ -4,8 +4,8 @@ import dev.tidemark.adopt.AdoptionStatus.State;
 import dev.tidemark.event.id.Position;
 
 /**
- * Figures of an adopted stream. They belong to the event loop of the source, but {@link #shown}, which any thread may read.
- * {@link AdoptionStatus} describes them.
+ * The metrics of an adopted stream, which {@link AdoptionStatus} describes. They belong to the event loop of the source, except {@link #shown}, which any
+ * thread may read.
  */
 final class AdoptionFigures {
     final Margin margin = new Margin();
@@ -31,7 +31,7 @@ final class AdoptionFigures {
         show();
     }
 
-    /** Notes that Redis can't be asked. */
+    /** Records that Redis can't be queried. */
     void cantTell(State now, String reason) {
         behind = Math.min(behind, -1);
         is(now, reason);
@@ -42,7 +42,7 @@ final class AdoptionFigures {
         lost += entries;
     }
 
-    /** Notes the reason why the key can't be trimmed; empty if it can. */
+    /** Records the reason why the key can't be trimmed; empty if it can. */
     void trimFails(String reason) {
         if (!trimTrouble.equals(reason)) {
             trimTrouble = reason;
@@ -50,21 +50,21 @@ final class AdoptionFigures {
         }
     }
 
-    /** Notes that everything in the key was read. */
+    /** Records that all entries of the key were read. */
     void atEnd(long first, long nowNs) {
         behind = 0;
-        // Our own trims wait for us.
+        // Our own trims don't count for the margin, because they never pass an unread entry.
         margin.seen(nowNs, first - trimmedByUs, length);
     }
 
-    /** Notes that we have trimmed the key. */
+    /** Records that we have trimmed the key. */
     void trimmed(long entries) {
         trimmedByUs += entries;
         length -= entries;
         show();
     }
 
-    /** Notes the consumer group that keeps a trim from going further; empty if there is none. */
+    /** Records the consumer group that blocks a trim; empty if there is none. */
     void blockedBy(String group, long nowMs) {
         if (!blockingGroup.equals(group)) {
             blockingGroup = group;

@@ -5,8 +5,8 @@ import java.util.ArrayDeque;
 import java.util.Queue;
 
 /**
- * The entries of a stream that are in memory and not in the archive yet. If there are too many, reading pauses, and Redis holds the rest. It
- * goes on when half of the room is free again.
+ * Tracks the entries of a stream that are in memory and not in the archive yet. If there are too many, reading pauses, and Redis holds the rest. Reading
+ * resumes when half of the room is free again.
  */
 final class Backlog {
     static final long BYTES_MAX = 32L << 20;
@@ -18,7 +18,7 @@ final class Backlog {
     private boolean full;
 
     /**
-     * Notes entries that were taken.
+     * Records entries that were written to the stream.
      *
      * @param unfolded bytes that aren't archived, as the keeper of the stream counts them
      */
@@ -28,7 +28,7 @@ final class Backlog {
         full |= unfolded > BYTES_MAX;
     }
 
-    /** Notes how far the archive is. */
+    /** Records the archive's new watermark. */
     void archived(Position watermark) {
         for (Page page = pages.peek(); page != null && !page.last().isAfter(watermark); page = pages.peek()) {
             bytes -= pages.remove().bytes();

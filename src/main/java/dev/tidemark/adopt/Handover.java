@@ -14,7 +14,7 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The entries and losses that one poll adds to a stream. {@link PollRules} tells how many entries are lost; this class tells where:
+ * The entries and losses that one poll adds to a stream. {@link PollRules} finds how many entries are lost; this class finds where:
  *
  * <pre>
  *  trimmed past us              before the first new entry; without one, up to Redis's last id
@@ -28,7 +28,7 @@ final class Handover {
     final List<TakeIn.Entry> entries = new ArrayList<>();
     final List<Loss> losses = new ArrayList<>();
 
-    /** The place and the progress once the stream has these. */
+    /** The read position and the progress once the stream has this batch. */
     Place place;
 
     Progress progress;
@@ -48,7 +48,7 @@ final class Handover {
         ordinal = before.ordinal();
     }
 
-    /** The handover when the key is gone, or another one has its name: the entries that are owed will never come. */
+    /** The batch for a key that is gone or was replaced: the entries that are still owed will never come. */
     static Handover ofEnd(Progress before, Place place) {
         Handover handover = new Handover(before, place);
         if (before.isOwed()) {
@@ -134,7 +134,7 @@ final class Handover {
         place = Place.behind(Anchor.of(fresh.get(fresh.size() - 1)), ordinal);
     }
 
-    /** True if an entry that the key had is gone, and Redis's counter won't tell of it. */
+    /** True if an entry that the key had is gone, and Redis's counter won't reveal that. */
     private boolean passesOwed(Position first, SourceKey key) {
         Position owed = progress.owed();
         boolean countedLater = key.page().full() && key.hasDeletedAbove(owed.previous());

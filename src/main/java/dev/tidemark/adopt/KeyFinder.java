@@ -19,9 +19,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Finds the keys of a source that match a rule: those that exist by one search after each connection, new ones because Redis tells of every
- * change below their prefixes. The type of a key is asked at once, also while other keys wait for their streams. So a key that
- * goes away while it waits gets a stream all the same, which tells of the loss. Belongs to one event loop.
+ * Finds the keys of a source that match a rule. Existing keys are found by one scan after each connect, and new keys because Redis reports every change below
+ * the rules' prefixes. A key's type is queried at once, even while other keys wait for their streams. So a key that is removed while it waits still gets a
+ * stream, which reports the loss. Belongs to one event loop.
  */
 public final class KeyFinder {
     /** Gets each key that was found. */
@@ -43,12 +43,12 @@ public final class KeyFinder {
     private final Found found;
     private final EventLoop loop;
 
-    /** Keys whose type isn't known yet, in the order in which they were seen, and the number of questions under way. */
+    /** Keys whose type isn't known yet, in the order in which they were seen, and the number of queries in flight. */
     private final Map<String, Origin> untyped = new LinkedHashMap<>();
 
     private int typing;
 
-    /** Keys of streams that wait for their turn, and those whose stream is being made. */
+    /** Keys that wait for their streams, and keys whose stream is being created. */
     private final Map<String, Origin> waiting = new LinkedHashMap<>();
 
     private final Map<String, Origin> underWay = new HashMap<>();
@@ -56,10 +56,10 @@ public final class KeyFinder {
     /** Keys that aren't adopted, so that a change doesn't bring each of them up again. The oldest are forgotten. */
     private final Set<String> skipped = new LinkedHashSet<>();
 
-    /** Keys that couldn't be adopted for a passing reason. */
+    /** Keys that couldn't be adopted because of a temporary failure. */
     private final Map<String, Origin> later = new LinkedHashMap<>();
 
-    /** Those of them that were streams. */
+    /** The keys in {@link #later} that were streams. */
     private final Set<String> refused = new HashSet<>();
 
     private final LongAdder goneInAll = new LongAdder();
@@ -74,8 +74,8 @@ public final class KeyFinder {
     private boolean searched;
 
     /**
-     * @param isAdopted true for keys that a stream takes in already, and for those that never may
-     * @param loop the loop on which all methods but the figures are called
+     * @param isAdopted true for keys that are adopted already, or must never be
+     * @param loop the loop on which all methods but those for metrics are called
      */
     public KeyFinder(
             String source, List<KeyPattern> patterns, Predicate<String> isAdopted, Found found, EventLoop loop) {
@@ -101,12 +101,12 @@ public final class KeyFinder {
         return someRefused;
     }
 
-    /** Number of keys that went away before a stream could be made for them. Any thread. */
+    /** Number of keys that were removed before a stream could be made for them. Any thread. */
     long gone() {
         return goneInAll.sum();
     }
 
-    /** Tells how the key of a stream came to be adopted. For a stream of an earlier process, a rule that matches has to do as proof. */
+    /** Determines how the key of a stream came to be adopted. For a stream of an earlier process, a matching rule has to suffice as evidence. */
     Origin origin(LiveStream stream, String key) {
         Origin made = underWay.get(key);
         return made != null ? made : matches(key) && stream.name().value().equals(key) ? Origin.MATCHING : Origin.NAMED;
@@ -179,7 +179,7 @@ public final class KeyFinder {
                 && matches(key);
     }
 
-    /** Takes a key that a search has found. */
+    /** Queues a key that a scan has found. */
     private void exists(String key) {
         if (isWanted(key)) {
             waiting.put(key, origin());
@@ -190,7 +190,7 @@ public final class KeyFinder {
         return searched ? Origin.CREATED : Origin.FOUND;
     }
 
-    /** Looks at a key that changed and that no stream takes in. */
+    /** Checks a key that has changed and isn't adopted. */
     void changed(String key) {
         if (isWanted(key)) {
             untyped.putIfAbsent(key, origin());

@@ -5,8 +5,8 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * A rule that says which keys of a source are adopted: a text in which {@code *} stands for any characters. The part before the first one
- * isn't empty, because Redis tells of new keys by their beginnings.
+ * A rule that says which keys of a source are adopted: a text in which {@code *} stands for any characters. The part before the first one isn't empty, because
+ * Redis reports new keys by their prefixes.
  */
 public final class KeyPattern {
     private final String text;

@@ -20,14 +20,14 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Polls a key once: asks Redis, lets {@link PollRules} conclude, and hands over the new entries. A short poll asks for Redis's counter and for
- * the range that begins with the anchor. If that doesn't settle it, a full poll follows. One poll of a stream is under way at a time.
+ * Polls a key once: queries Redis, applies {@link PollRules}, and writes the new entries to the stream. A short poll asks for Redis's counter and for the range
+ * that begins with the anchor. If that is inconclusive, a full poll follows. Polls of one stream never overlap.
  */
 final class KeyReader {
     private static final Logger LOG = LoggerFactory.getLogger(KeyReader.class);
 
     private final TakeIn takeIn;
-    /** Polls of a busy key until a full one. That one also tells the consumer groups. */
+    /** Number of short polls of a busy key before a full one, which also reads the consumer groups. */
     private static final int SHORT_POLLS_MAX = 15;
 
     private final History history;
@@ -40,7 +40,7 @@ final class KeyReader {
     final LongAdder fullPolls = new LongAdder();
     final LongAdder lostEvents = new LongAdder();
 
-    /** Keys that a rule found, and that were gone at the first look. */
+    /** Keys that a rule found, and that were gone at the first poll. */
     final LongAdder goneKeys = new LongAdder();
 
     KeyReader(TakeIn takeIn, History history, Clock clock, EventLoop loop, int eventBytesMax) {
@@ -106,8 +106,8 @@ final class KeyReader {
     }
 
     /**
-     * Looks once for entries that earlier processes found too large. Our consumer group stays at the first of them until they are released,
-     * so they are between its position and the anchor.
+     * Searches once for entries that earlier processes found too large. Our consumer group stays at the first of them until they are released, so they lie
+     * between the group's position and the anchor.
      */
     private Future<Void> findTooLarge(
             AdoptedStream stream, SourceLink link, @Nullable SourceKey answer, @Nullable Anchor anchor) {
@@ -157,13 +157,13 @@ final class KeyReader {
         });
     }
 
-    /** True if new entries have ids that entries had which are lost. They can't follow in this history. */
+    /** True if new entries reuse the ids of lost entries. Such entries can't continue this history. */
     private boolean reusesLostIds(AdoptedStream stream, Verdict verdict, SourceKey answer) {
         boolean wentBack = !verdict.entries().isEmpty() && answer.last().isBefore(stream.progress.owed());
         return wentBack || !announced(stream, verdict).stream().allMatch(this::isTooLarge);
     }
 
-    /** The entries that lie within a loss of which readers were told, such as one that was too large before a restart. */
+    /** The entries that lie within a loss which was reported to readers, such as an entry that was too large before a restart. */
     private static List<SourceEntry> announced(AdoptedStream stream, Verdict verdict) {
         return verdict.entries().stream()
                 .takeWhile(entry -> !entry.id().isAfter(stream.progress.reached()))
@@ -181,7 +181,7 @@ final class KeyReader {
                 });
     }
 
-    /** Waits for the next change of a key that holds no entries. */
+    /** Handles a key that is missing or isn't a stream: records any loss, and waits for the key's next change. */
     private Future<Boolean> isAway(AdoptedStream stream, Place place, State state, String why) {
         // The lowest id stands for the entries of a key that a rule saw, and nobody read.
         boolean wentUnread = stream.unseen && stream.origin.sawKey(stream.inherited);
@@ -217,7 +217,7 @@ final class KeyReader {
         }
     }
 
-    // ---- handing over ----
+    // ---- writing to the stream ----
 
     private Future<Boolean> take(AdoptedStream stream, Verdict verdict, SourceKey answer) {
         if (reusesLostIds(stream, verdict, answer)) {
@@ -237,7 +237,7 @@ final class KeyReader {
         }
         return handOver(stream, Handover.of(stream.progress, verdict, answer, this::isTooLarge))
                 .map(taken -> {
-                    // Until a full poll tells the length itself.
+                    // An estimate until the next full poll reads the length.
                     stream.figures.length += verdict.entries().size();
                     stream.figures.behind = page.full()
                             ? Math.max(
@@ -282,7 +282,7 @@ final class KeyReader {
         }
     }
 
-    /** Gives the stream what a poll has found. If that fails, the next poll finds the same again. */
+    /** Writes a poll's entries and losses to the stream. If that fails, the next poll finds the same again. */
     private Future<Void> handOver(AdoptedStream stream, Handover handover) {
         List<TakeIn.Entry> entries = handover.entries;
         Future<Long> taken = entries.isEmpty() && handover.losses.isEmpty()

@@ -12,8 +12,8 @@ import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 
 /**
- * Keys that rules leave alone, because somebody has deleted their streams. A file remembers them, one a line: source and key, encoded as in a
- * URL. Any thread; {@link #store} blocks.
+ * The keys that rules ignore, because a user has deleted their streams. A file stores them, one a line: source and key, encoded as in a URL. Any thread;
+ * {@link #store} blocks.
  */
 public final class LeftKeys {
     private final Path file;
@@ -45,7 +45,7 @@ public final class LeftKeys {
         return left ? lines.add(line) : lines.remove(line);
     }
 
-    /** Writes a change down. Many streams may be deleted at once, so an added key costs only a line. */
+    /** Writes a change to the file. Many streams may be deleted at once, so an added key only appends a line. */
     public synchronized void store(String source, String key) throws IOException {
         String line = line(source, key);
         if (lines.contains(line)) {

@@ -1,8 +1,8 @@
 package dev.tidemark.adopt;
 
 /**
- * The time that a server may be away before the producers' own trimming passes the entry that was read last. Follows from the speed at which
- * the beginning of the key moves on.
+ * The time that a server may be down before the producers' own trimming passes the entry that was read last. Estimated from the speed at which the beginning of
+ * the key advances.
  */
 final class Margin {
     /** Shortest time from which a speed is taken. */
@@ -16,10 +16,10 @@ final class Margin {
     private long length;
 
     /**
-     * Notes a look at the key when everything in there was read.
+     * Records a poll that has read all entries of the key.
      *
      * @param first number that goes up with each entry that others trim
-     * @param entries number of entries in there
+     * @param entries number of entries in the key
      */
     void seen(long nowNs, long first, long entries) {
         length = entries;
@@ -34,7 +34,7 @@ final class Margin {
         }
     }
 
-    /** {@link Long#MAX_VALUE} if nobody trims, or nobody knows yet. */
+    /** The margin in milliseconds; {@link Long#MAX_VALUE} if no producer trims, or if the speed isn't known yet. */
     long ms() {
         return entriesPerMs < 1e-9 ? Long.MAX_VALUE : (long) (length / entriesPerMs);
     }

@@ -12,9 +12,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Puts on disk what one adopted stream must know after a kill, besides its events: its {@link KeyNote}, a loss that no entry follows,
- * and the ends that a copy of its events wouldn't show.
- * Polls wait for neither. The note changes once or twice between two folds, not with each entry. Belongs to the event loop of the source.
+ * Stores what one adopted stream must know after a kill, besides its events: its {@link KeyNote}, a loss that no entry follows, and the ends that a copy of its
+ * events wouldn't show. Polls never wait for these writes. The key's state changes once or twice between two folds, not with each entry. Belongs to the event
+ * loop of the source.
  */
 final class Notes {
     private static final Logger LOG = LoggerFactory.getLogger(Notes.class);
@@ -26,13 +26,13 @@ final class Notes {
     private final EventLoop loop;
     private final LiveStream stream;
 
-    /** The note on disk; null if there is none. */
+    /** The key's state on disk; null if there is none. */
     private @Nullable KeyNote stored;
 
     private Progress progress = Progress.NONE;
     private long began;
 
-    /** The beginning and the end of a loss that the stream's record has; -1 if it has no beginning. */
+    /** The ends in the stream's record: the ordinal before the first entry (-1 if none is stored), and the end of a loss. */
     private long recordedBegan;
 
     private Position recordedLoss = Position.ZERO;
@@ -43,12 +43,12 @@ final class Notes {
     /** The end of the newest loss. */
     private Position lostThrough = Position.ZERO;
 
-    /** The start of the part in which entries may have been deleted, and its end once they are counted. Noted until that is archived. */
+    /** The start of the part in which entries may have been deleted, and its end once they are counted. Kept until that part is archived. */
     private @Nullable Position uncountedAfter;
 
     private Position countedAt = Position.ZERO;
 
-    /** True once two polls have brought entries with no fold between them. Then a note may not name the newest entry. */
+    /** True once two polls have brought entries with no fold between them. Then the stored state may not name the newest entry. */
     private boolean isBusy;
 
     private boolean begun;
@@ -67,12 +67,12 @@ final class Notes {
         isBusy = stored != null && stored.mayGoOn();
     }
 
-    /** Notes that the stream begins behind this ordinal. */
+    /** Records that the stream begins after this ordinal. */
     void begins(long ordinal) {
         began = ordinal;
     }
 
-    /** Notes what the stream has taken in by now. */
+    /** Records a batch that was written to the stream. */
     void taken(Handover handover) {
         Progress now = handover.progress;
         // The events within a loss may be archived before it, and then the next process has to find it again.
@@ -107,18 +107,18 @@ final class Notes {
             return true;
         }
         if (there.isOvertakenBy(archived) || (mayGoOn() && !there.mayGoOn())) {
-            // An overtaken note tells the next process that it can't know of the newest entries.
+            // A state that a fold has passed shows the next process that the newest entries are unknown.
             return true;
         }
         return !isProof(there.owed()) && isProof(progress.owed());
     }
 
-    /** One entry that isn't archived is proof enough of a loss. */
+    /** True if an entry isn't archived. One such entry is enough to show a loss after a kill. */
     private boolean isProof(Position owed) {
         return !owed.isBefore(Position.max(archived.next(), lostThrough));
     }
 
-    /** A loss at the end is always noted, so the note is exact until an entry follows. */
+    /** True if entries may follow the one that the stored state names. A loss at the end is always stored, so the state is exact until an entry follows. */
     private boolean mayGoOn() {
         return isBusy && progress.owed().isAfter(Position.max(archived, lostThrough));
     }

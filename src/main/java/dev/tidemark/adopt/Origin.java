@@ -4,15 +4,15 @@ import dev.tidemark.event.id.Position;
 import dev.tidemark.livelog.SourceKey;
 import org.jspecify.annotations.Nullable;
 
-/** The way in which a key came to be adopted. It tells whether entries that are gone at the first look are lost. */
+/** The way in which a key came to be adopted. The origin decides whether entries that are gone at the first poll count as lost. */
 enum Origin {
-    /** Somebody named the key. The stream begins with the first look. */
+    /** A user has named the key. The stream begins with the first poll. */
     NAMED,
     /** A rule matches the key. If the stream is of a process that was killed, this counts as {@link #FOUND}, else as {@link #NAMED}. */
     MATCHING,
-    /** A rule found a key that was there before. The stream begins with the first look, but the key must not be gone by then. */
+    /** A rule found a key that was there before. The stream begins with the first poll, but the key must not be gone by then. */
     FOUND,
-    /** A rule was told of a new key. The stream begins with the key's first entry. */
+    /** Redis has reported a new key that matches a rule. The stream begins with the key's first entry. */
     CREATED;
 
     /** True if a rule saw a stream under the key. */
@@ -20,14 +20,14 @@ enum Origin {
         return this == MATCHING ? inherited : this != NAMED;
     }
 
-    /** The place of a stream of this process before its first look. */
+    /** The read position of a stream of this process before its first poll. */
     Place start() {
         return this == CREATED ? Place.ANEW : Place.START;
     }
 
     /**
-     * The place of a stream whose beginning a killed process didn't note. Entries that are gone may be lost, unless the key is empty and
-     * has been unchanged since the adoption.
+     * The read position of a stream whose beginning a killed process didn't store. Entries that are gone may be lost, unless the key is empty and has been
+     * unchanged since the adoption.
      */
     static Place unnoted(@Nullable SourceKey key, long createdMs) {
         if (key == null || key.added() <= key.length()) {

@@ -11,12 +11,12 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The streams whose keys are to be polled, in the order in which they were noted. A stream stands in here once. After a page it goes to the
- * end, so a busy one starves nobody.
+ * The streams whose keys are to be polled, in the order in which they were added. Each stream is queued at most once. After a page, a stream goes to the end,
+ * so a busy one starves no other.
  */
 final class PollQueue {
     private static final long NEVER = Long.MAX_VALUE;
-    /** Time between common polls: ten keys in one message cost Redis hardly more than one. */
+    /** Interval at which polls are batched: ten keys in one message cost Redis hardly more than one. */
     private static final long TOGETHER_NS = 10_000_000;
 
     private static final long MARGIN_MS_MIN = 1_000;
@@ -25,9 +25,9 @@ final class PollQueue {
     private final EventLoop loop;
     private final Runnable onDue;
     private final Set<AdoptedStream> ready = new LinkedHashSet<>();
-    /** The one time at which each of the others is due. */
+    /** The due time of each stream that isn't ready yet. */
     private final Map<AdoptedStream, Long> times = new HashMap<>();
-    /** Their order. An entry counts only if {@link #times} still has this time. */
+    /** The due times in order. An entry counts only if {@link #times} still has this time. */
     private final PriorityQueue<Due> order = new PriorityQueue<>(Comparator.comparingLong(Due::atNs));
 
     private record Due(AdoptedStream stream, long atNs) {}
@@ -54,7 +54,10 @@ final class PollQueue {
         addAt(stream, clock.monotonicNs() + delayMs * 1_000_000);
     }
 
-    /** Adds a stream whose key has changed: at once if somebody waits for the entries, or if they soon go away again. Others wait for each other. */
+    /**
+     * Adds a stream whose key has changed. The stream is ready at once if a reader waits for the entries, or if producers will soon trim them. Other streams
+     * are batched.
+     */
     void addSoon(AdoptedStream stream) {
         if (stream.stream.hasFollowers() || !stream.awaiting.isEmpty() || stream.figures.margin.ms() < MARGIN_MS_MIN) {
             add(stream);
@@ -93,13 +96,13 @@ final class PollQueue {
         return next;
     }
 
-    /** Asks to be called when another stream is due. */
+    /** Sets the timer that calls {@link #onDue} when the next stream is due. */
     void waitForNext() {
         Due due = order.peek();
         waitUntil(due == null ? NEVER : due.atNs);
     }
 
-    /** Takes that back. */
+    /** Cancels the timer of {@link #waitForNext}. */
     void rest() {
         waitUntil(NEVER);
     }

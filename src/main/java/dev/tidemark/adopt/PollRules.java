@@ -8,24 +8,23 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Concludes from an answer of Redis which entries are new, which are lost, and if the key is still the same one. The first rule that fits
- * decides:
+ * Concludes from a response of Redis which entries are new, which are lost, and if the key is still the same one. The first rule that fits decides:
  *
  * <pre>
- *  no such key                                        away
+ *  no such key                                        absent
  *  the anchor's id with other fields                  written anew
  *  no anchor, an older entry that isn't ours          written anew
  *  the anchor comes first                             go on
  *  no anchor, an older one is ours, anchor deleted    go on
  *  no anchor, an older one is ours                    Redis came back with less: an unknown number is lost
- *  no anchor, nothing older, all below the anchor     written anew, but empty: the next entry will tell
- *  no anchor, nothing older                           trimmed past us: Redis's counter tells how many are lost
+ *  no anchor, nothing older, all below the anchor     written anew, but empty: the next entry decides
+ *  no anchor, nothing older                           trimmed past us: Redis's counter shows how many are lost
  * </pre>
  *
- * Pure: the same answer at the same place has the same outcome. So a loss that isn't archived yet is found again after a kill.
+ * Pure: the same response at the same read position has the same outcome. So a loss that isn't archived yet is found again after a kill.
  *
- * <p>Some losses can't be seen: entries that Redis itself forgets before anybody reads them; a key without our consumer group that is
- * deleted and rewritten between two polls; and a Redis that comes back with less, if somebody deletes a newer entry before the next poll.
+ * <p>Some losses can't be seen: entries that Redis itself forgets before anybody reads them; a key without our consumer group that is deleted and rewritten
+ * between two polls; and a Redis that comes back with less, if somebody deletes a newer entry before the next poll.
  */
 final class PollRules {
     private PollRules() {}
@@ -48,7 +47,7 @@ final class PollRules {
     }
 
     /**
-     * Concludes from all that Redis tells of a key.
+     * Concludes from the whole state of a key.
      *
      * @param key null if there is no stream with this key
      * @param olderIsOurs true if the history has the older entry
@@ -82,7 +81,7 @@ final class PollRules {
     }
 
     /**
-     * Takes the entries behind the anchor. At the tail, the counter tells how many were deleted before anybody read them.
+     * Takes the entries after the anchor. At the key's end, the counter shows how many entries were deleted before they were read.
      *
      * @param anchorGone true if the anchor isn't there any more
      */
@@ -106,7 +105,7 @@ final class PollRules {
         return EntryCount.known(after, key.added() - fresh.size() + 1);
     }
 
-    /** Redis lacks entries that it had, so others may be gone that nobody read. */
+    /** Handles a Redis that has lost entries which it had. Other entries may then be gone unread too. */
     private static Verdict less(Place at, SourceKey key) {
         List<SourceEntry> fresh = key.page().entries();
         boolean countable = key.counts() && !key.page().full();

@@ -6,11 +6,11 @@ import org.jspecify.annotations.Nullable;
 /**
  * The part of a key that its stream accounts for, by events or by losses. Immutable.
  *
- * @param reached the newest event, or the end of a loss behind it
+ * @param reached the newest event, or the end of a loss after it
  * @param ordinal the last ordinal of these; 0 if there is none
  * @param owed id of the newest entry that the key is known to have had. If that lies above {@code reached} and is gone, it is lost
- * @param uncountedAfter entries above this position may have been deleted. Redis's counter tells that only to a poll that reaches the end
- *     of the key. Null if all were counted
+ * @param uncountedAfter entries above this position may have been deleted. Redis's counter reveals that only to a poll that reaches the end of the key. Null if
+ *     all were counted
  */
 record Progress(
         Position reached,

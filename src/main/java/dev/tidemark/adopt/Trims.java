@@ -16,8 +16,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Trims keys of other programs as far as the archive has them, if the stream has a window. Keeps our consumer group at W all the same if the
- * stream is on hold, so that others who trim by consumer groups wait for the archive.
+ * Trims the keys of other programs as far as the archive has their entries, if the stream has a window. With {@code hold}, our consumer group is kept at the
+ * watermark even without a window, so that programs which trim by consumer groups wait for the archive.
  */
 final class Trims {
     private static final Logger LOG = LoggerFactory.getLogger(Trims.class);
@@ -27,9 +27,9 @@ final class Trims {
 
     private final SafeMark safe;
     private final Clock clock;
-    /** Streams with a trim under way, and what is to be done afterwards. */
+    /** Streams with a trim under way; the value is true if another trim must follow. */
     private final Map<AdoptedStream, Boolean> running = new HashMap<>();
-    /** Streams in which something is left that a later look may trim. */
+    /** Streams with entries that a later check may trim, each with the ignored groups that were already logged. */
     private final Map<AdoptedStream, List<String>> left = new HashMap<>();
 
     /** @param safe nothing above this mark is trimmed */
@@ -38,7 +38,7 @@ final class Trims {
         this.clock = clock;
     }
 
-    /** Streams that should be looked at again, even if nothing is archived. */
+    /** Streams that should be checked again, even if nothing is archived. */
     List<AdoptedStream> left() {
         return List.copyOf(left.keySet());
     }
@@ -47,7 +47,7 @@ final class Trims {
         left.remove(stream);
     }
 
-    /** Trims the key, unless that is under way. Then another trim follows. */
+    /** Trims the key. If a trim is under way, another one follows it. */
     void trim(AdoptedStream stream, SourceLink link) {
         if (stream.watermark.equals(Position.ZERO) || stream.removed) {
             return;
@@ -89,7 +89,7 @@ final class Trims {
         return String.valueOf(error.getMessage());
     }
 
-    /** True if another call would remove more. */
+    /** Applies the result of a trim. True if another call would remove more. */
     private boolean note(AdoptedStream stream, SourceTrim.Outcome outcome) {
         if (!outcome.grouped()) {
             // Another key of that name, or somebody has removed the group: a full poll finds out.

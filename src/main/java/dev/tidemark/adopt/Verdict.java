@@ -7,20 +7,20 @@ import java.util.List;
 /**
  * The outcome of a poll.
  *
- * @param kind tells what to do
- * @param place the place from which it goes on: the first of the entries gets its next ordinal
+ * @param kind the action to take
+ * @param place the position from which reading continues: the first of the entries gets its next ordinal
  * @param entries new entries to take
- * @param gone number of entries that went away unseen among them, behind them, or among earlier pages that were too full to count
+ * @param gone number of entries that were removed unread among them, after them, or among earlier pages that were too full to count
  */
 record Verdict(Kind kind, Place place, List<SourceEntry> entries, long gone) {
     enum Kind {
         /** Take the entries, if there are any. */
         TAKE,
-        /** Only a full poll can tell. */
+        /** Only a full poll can decide. */
         ASK_MORE,
         /** There is no stream with this key now. */
         AWAY,
-        /** The key was written anew, and its ids begin again: end this history, and read the key from its beginning. */
+        /** The key was recreated, and its ids begin again: end this history, and read the key from its beginning. */
         START_ANEW
     }
 
@@ -33,7 +33,7 @@ record Verdict(Kind kind, Place place, List<SourceEntry> entries, long gone) {
         return EntryCount.plus(place.next(), index);
     }
 
-    /** The place behind the entries. */
+    /** The read position after the entries. */
     Place end() {
         if (entries.isEmpty()) {
             return gone == 0 ? place : place.with(EntryCount.plus(place.next(), gone), true);

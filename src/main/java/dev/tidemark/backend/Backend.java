@@ -18,7 +18,7 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The parts that answer requests: those of a server, of one shard, or of all shards of a node.
+ * The parts that serve requests: those of a server, of one shard, or of all shards of a node.
  *
  * @param spreading null except for a node
  */
@@ -35,13 +35,13 @@ public record Backend(
         @Nullable Spreading spreading) {
 
     /**
-     * A node's way to the members of spread streams.
+     * A node's access to the members of spread streams.
      *
      * @param served the shards that are on the node at each moment
      */
     public record Spreading(SpreadMap map, ShardMap shards, Map<Integer, Backend> served) {}
 
-    /** The parts that answer for a member on this node, as for a whole stream. */
+    /** The parts that serve a member on this node, as if it were a whole stream. */
     public Backend of(StreamName name, int member) {
         if (spreading == null) {
             throw Spread.isNot(name);

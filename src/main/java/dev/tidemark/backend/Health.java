@@ -3,7 +3,7 @@ package dev.tidemark.backend;
 import java.util.List;
 import java.util.Locale;
 
-/** The checks and metrics behind health answers. Checks are asked for on event loops, so they never wait. */
+/** The checks and metrics for health responses. Checks are called on event loops, so they never wait. */
 public interface Health {
     /** Adds all metrics. Walks over all streams, so this is for workers. */
     default void measure(Scrape scrape) {}

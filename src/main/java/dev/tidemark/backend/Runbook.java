@@ -1,6 +1,6 @@
 package dev.tidemark.backend;
 
-/** The sections of the manual that say how to mend a health check. Paths begin at the folder of the README. */
+/** The sections of the manual that say how to repair a failing health check. Paths begin at the folder of the README. */
 public final class Runbook {
     public static final String REFUSED = "docs/on-call.md#appends-are-refused";
     public static final String GAP = "docs/on-call.md#a-reader-reports-a-gap";
@@ -8,7 +8,7 @@ public final class Runbook {
 
     private Runbook() {}
 
-    /** The section for the usual trouble of a check. */
+    /** The section for the usual fault of a check. */
     public static String of(String check) {
         return switch (check) {
             case "redis", "keepers" -> REFUSED;

@@ -18,8 +18,8 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * The metrics of one answer of {@code /metrics}. The process and each of its shards add their samples, and those of one metric stand
- * together in the text. Labels are given in pairs of name and value. One thread.
+ * The metrics of one response of {@code /metrics}. The process and each of its shards add their samples, and the samples of one metric are printed together.
+ * Labels are passed as pairs of name and value. One thread.
  */
 public final class Scrape {
     private final Map<String, CounterSnapshot.Builder> counters = new HashMap<>();
@@ -28,7 +28,7 @@ public final class Scrape {
     private final StringBuilder printed = new StringBuilder();
     private Labels common = Labels.EMPTY;
 
-    /** Gives a label to all samples that {@code part} adds. */
+    /** Adds a label to all samples that {@code part} adds. */
     public void labelled(String label, String value, Runnable part) {
         Labels before = common;
         common = before.add(label, value);

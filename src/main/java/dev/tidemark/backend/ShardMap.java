@@ -5,7 +5,7 @@ import dev.tidemark.remote.ShardPlaces;
 import dev.tidemark.remote.Shards;
 import org.jspecify.annotations.Nullable;
 
-/** The places of a cluster's shards, as a node knows them. Any thread. */
+/** The locations of a cluster's shards, as a node knows them. Any thread. */
 public interface ShardMap extends ShardPlaces {
     /** See {@link Shards#home}. */
     static int shardOf(StreamName stream, int shards) {

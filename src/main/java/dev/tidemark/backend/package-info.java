@@ -1,4 +1,4 @@
-/** The ports between a shard or a node and its two faces, HTTP and the Redis port. */
+/** The interfaces between a shard or a node and its two front ends, HTTP and the Redis port. */
 @NullMarked
 @CheckReturnValue
 package dev.tidemark.backend;

@@ -85,7 +85,7 @@ public final class Block {
     }
 
     /**
-     * The block in these bytes; null if they are none, by version, CRC or head.
+     * Parses a block; null if the version, the CRC or the header is wrong.
      *
      * @param bytes not copied, so nobody may change them
      */

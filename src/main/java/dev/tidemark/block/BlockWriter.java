@@ -85,7 +85,7 @@ public final class BlockWriter implements AutoCloseable {
         return payloads.length();
     }
 
-    /** Adds an event that it {@link #takes}, while it {@link #hasRoom}. */
+    /** Adds an event. The caller must check {@link #takes} and {@link #hasRoom} first. */
     public void add(int stripe, Event event) {
         byte[] payload = event.payload();
         place(stripe, event.id(), event.entry(), event.ordinal());
@@ -145,7 +145,7 @@ public final class BlockWriter implements AutoCloseable {
         return finish(0);
     }
 
-    /** The same for a block in the live log. The archive won't take a small one as it is, so time counts more there than size. */
+    /** Like {@link #finish()}, for a block in the live log. The archive recompresses small blocks, so those are compressed for speed rather than size. */
     public Block finishPack() {
         return finish(Block.KEPT_BYTES_MIN);
     }

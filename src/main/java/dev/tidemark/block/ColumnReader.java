@@ -18,7 +18,7 @@ final class ColumnReader {
         }
     }
 
-    /** The place of the next byte. */
+    /** The offset of the next byte. */
     int at() {
         return at;
     }

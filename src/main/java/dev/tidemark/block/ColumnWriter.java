@@ -34,7 +34,7 @@ final class ColumnWriter {
         bytes[length++] = (byte) rest;
     }
 
-    /** Adds a position. The one that follows the last takes two zeros. */
+    /** Adds a position. The direct successor of the previous position is encoded as two zeros. */
     void position(long ms, long seq) {
         number(ms - lastMs);
         number(ms == lastMs ? seq - lastSeq - 1 : seq);

@@ -76,7 +76,7 @@ final class ExtrasBytes {
         }
     }
 
-    /** @throws IllegalArgumentException if no extras stand there */
+    /** @throws IllegalArgumentException if the bytes aren't valid extras */
     static @Nullable EventExtras read(ColumnReader from) {
         int parts = from.upTo(PRESENT | PRODUCER | REQUEST | SEQUENCE);
         if (parts == 0) {

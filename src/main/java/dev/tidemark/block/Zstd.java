@@ -68,7 +68,7 @@ final class Zstd {
         private ByteBuffer plain = ByteBuffer.allocateDirect(0);
         private ByteBuffer packed = ByteBuffer.allocateDirect(0);
 
-        /** Each of the two gives the number of bytes that it has written. */
+        /** Like {@link #decompress}, returns the number of bytes written. */
         abstract int compress(ByteBuffer from, ByteBuffer to, boolean quickly);
 
         abstract int decompress(ByteBuffer from, ByteBuffer to);

@@ -62,7 +62,7 @@ public final class Catalog {
     }
 
     /**
-     * @param byName the rules that give new streams their lifetimes
+     * @param byName the rules that assign lifetimes to new streams
      * @param lastLoss the {@link StreamRecord#afterLoss} of new streams
      */
     public Catalog(
@@ -84,7 +84,7 @@ public final class Catalog {
         writes = new Turns<>(callers);
     }
 
-    /** The entry of a stream that the start found. Defaults that have changed since don't apply if they contradict its own settings. */
+    /** Creates the entry for a stored record. Defaults that have changed since then don't apply if they contradict the stream's own settings. */
     public CatalogEntry found(StreamRecord record) {
         StreamSettings defaults = rules.defaults(record.id());
         try {
@@ -119,7 +119,7 @@ public final class Catalog {
         return draft;
     }
 
-    /** The same for the head of a spread stream. */
+    /** Like {@link #draft}, for the head of a spread stream. */
     public CatalogEntry draftHead(StreamName name, Map<Setting, ?> wanted) {
         // Members have one stripe, whatever streams.defaults says. The window is fixed, so that all members have the
         // same.
@@ -130,7 +130,7 @@ public final class Catalog {
         return draft(name, own, null, Membership.NEW_HEAD);
     }
 
-    /** The same for another member, with the head's generation and choices. */
+    /** Like {@link #draft}, for a member other than the head. The member gets the head's generation and chosen settings. */
     public CatalogEntry draftMember(StreamRecord head, Membership member) {
         return found(StreamRecord.ofNew(head.id(), head.settings(), head.createdMs(), null, member, lastLoss));
     }
@@ -159,10 +159,10 @@ public final class Catalog {
     }
 
     /**
-     * Changes the choices of a stream. One call at a time for each stream.
+     * Changes the chosen settings of a stream. Calls for one stream must not overlap.
      *
      * @param changes new values; null resets to the default
-     * @param prepare gets the new settings once they are accepted, and ends before they are stored
+     * @param prepare gets the new settings once they are accepted, and completes before they are stored
      * @throws Problem if the stream can't have these settings
      */
     public Future<Void> change(
@@ -183,7 +183,7 @@ public final class Catalog {
                 });
     }
 
-    /** Makes an ordinary stream of a collection. */
+    /** Turns a collection into an ordinary stream. */
     public Future<Void> endCollecting(CatalogEntry stream) {
         Map<Setting, Long> none = Map.of(Setting.COLLECT, Units.NONE);
         return revise(
@@ -193,7 +193,11 @@ public final class Catalog {
                 .onSuccess(stored -> stream.settings = stream.settings.with(none));
     }
 
-    /** @param told gets each stream whose entry shows another record, on any thread */
+    /**
+     * Sets the listener for changed records.
+     *
+     * @param told called, on any thread, with each stream whose record has changed
+     */
     public void onRevised(Consumer<StreamId> told) {
         onRevised = told;
     }
@@ -234,7 +238,7 @@ public final class Catalog {
         });
     }
 
-    /** Deletes a stream for good. {@link #remove} follows once nothing uses the stream any more. */
+    /** Marks a stream as permanently deleted. {@link #remove} follows once nothing uses the stream any more. */
     public Future<Void> bury(CatalogEntry stream) {
         return inTurn(stream, () -> {
             stream.isEnding = true;
@@ -248,7 +252,7 @@ public final class Catalog {
         });
     }
 
-    /** Removes the rest of a buried stream. Never fails: the next start finds the tombstone. */
+    /** Removes the remains of a deleted stream. Never fails, because the next start finds the tombstone and tries again. */
     public Future<Void> remove(CatalogEntry stream) {
         return store.remove(stream.record).recover(failure -> {
             LOG.warn("what is left of {} is removed at the next start: {}", stream.id(), failure.getMessage());

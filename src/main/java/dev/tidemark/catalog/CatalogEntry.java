@@ -9,7 +9,7 @@ public final class CatalogEntry {
     volatile StreamRecord record;
     volatile StreamSettings settings;
 
-    /** True once the stream is deleted or renamed. No later record may take the place of a tombstone. */
+    /** True once the stream is deleted or renamed. No later record may replace a tombstone. */
     volatile boolean hasEnded;
 
     volatile boolean isEnding;
@@ -39,7 +39,7 @@ public final class CatalogEntry {
         return isEnding;
     }
 
-    /** Lets settings hold that aren't on record yet. */
+    /** Applies settings that aren't stored yet. */
     public void apply(StreamSettings next) {
         settings = next;
     }

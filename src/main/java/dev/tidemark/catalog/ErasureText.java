@@ -8,7 +8,7 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * An {@link Erasure} in a record.
+ * The JSON form of an {@link Erasure} in a stream's record.
  *
  * <pre>
  * {"through":"…-4","events":5,"next":"…-5","stamp":1764440000123,"singles":{"…-9":1764440000456},"swept":0,"since":1764440000123}

@@ -20,8 +20,8 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The two texts of a {@link StreamRecord}. They have the same attributes behind different heads. The <i>file</i> is {@code stream.json}, its
- * copies in a tier and a backup, and a cluster's tombstone. The <i>description</i> stands under the stream's name in the live log's registry.
+ * The two texts of a {@link StreamRecord}. They have the same attributes after different leading fields. The <i>file</i> is {@code stream.json}, its copies in
+ * a tier and a backup, and a cluster's tombstone. The <i>description</i> is stored under the stream's name in the live log's registry.
  *
  * <pre>
  * file         {"format":1,"name":"quakes","generation":"04Kq…","created":1764440000123,"deleted":false,…}
@@ -83,7 +83,7 @@ public final class RecordText {
         }
     }
 
-    /** All of a record but its id, its time of creation, and whether it is deleted. */
+    /** The JSON of a record without its id, its time of creation and its deletion flag. */
     public static String attributes(StreamRecord record) {
         return withAttributes(new JsonObject(), record).encode();
     }

@@ -12,7 +12,7 @@ import java.util.Map;
 
 /** Decides which settings a stream can have, and fills in the defaults. */
 final class SettingRules {
-    /** Nothing is trimmed in the user's Redis unless somebody asks for that. */
+    /** The defaults of adopted streams. Nothing is trimmed in the user's Redis unless a setting asks for that. */
     private static final Map<Setting, Object> ADOPTED = Map.of(
             Setting.LIVE_MAX_EVENTS, Units.NONE,
             Setting.LIVE_MAX_AGE, Units.NONE,
@@ -23,7 +23,7 @@ final class SettingRules {
             Setting.ACCEPTANCE_WINDOW, 0L,
             Setting.STRIPES, 1L);
 
-    /** A journal is read only by a load, and pruned only behind its snapshots. */
+    /** The defaults of journals. A journal is read only when it is loaded, and pruned only below its snapshots. */
     private static final StreamSettings JOURNAL = StreamSettings.DEFAULT.with(
             Map.of(Setting.ROLL, "hourly", Setting.LIVE_MAX_EVENTS, 1_000L, Setting.TAIL_CAPACITY, 1L));
 
@@ -47,7 +47,7 @@ final class SettingRules {
     }
 
     /**
-     * The settings to write down: those that were chosen, and those that never change.
+     * The settings to store: those that were chosen, and those that are fixed at creation.
      *
      * @param changes new values; null resets to the default
      */
@@ -73,7 +73,7 @@ final class SettingRules {
         return merged;
     }
 
-    /** The choices of a new stream: the wanted ones, and those lifetimes of its rule that it can have. */
+    /** The chosen settings of a new stream: the requested ones, and those lifetimes of its rule that the stream can have. */
     Map<Setting, Object> ofNew(StreamId stream, Map<Setting, ?> wanted, List<StreamRule> byName) {
         Map<Setting, Object> own = merge(stream, Map.of(), wanted);
         StreamSettings settings = checked(stream, own);

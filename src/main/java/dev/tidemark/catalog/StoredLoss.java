@@ -3,8 +3,7 @@ package dev.tidemark.catalog;
 import dev.tidemark.event.id.Position;
 
 /**
- * A gap in a stripe, as the opening that found it has announced it. The archive gets a gap only with the next event, so later openings take
- * both ends from here.
+ * A loss in a stripe, with the ends that were first reported. The archive gets a gap only with the next event, so later openings read both ends from here.
  *
  * @param from position below all lost events
  * @param through position at or above all lost events up to the ordinal

@@ -22,22 +22,21 @@ import org.jspecify.annotations.Nullable;
 /**
  * All that is stored about a stream besides its events. {@link RecordText} writes and reads it.
  *
- * <p>A new attribute is a component here, and a field in {@link Builder} and in {@link RecordText}. An older server
- * drops an unknown attribute when it writes the record. If that does harm, the attribute counts in {@link #storedFormat} too.
+ * <p>A new attribute is a component here, and a field in {@link Builder} and in {@link RecordText}. An older server drops an unknown attribute when it writes
+ * the record. If that does harm, the attribute counts in {@link #storedFormat} too.
  *
  * @param id name and generation
- * @param settings settings that were chosen for this stream; the others follow the configuration's defaults. {@code stripes} and
- *     {@code roll} are always there
+ * @param settings settings that were chosen for this stream; the others follow the configuration's defaults. {@code stripes} and {@code roll} are always there
  * @param createdMs Unix milliseconds
  * @param deleted true for a tombstone: the rest of the stream is still to be removed
  * @param adoption where an adopted stream comes from; null for a managed one, and for the past of an adopted one
- * @param revision number of changes since the creation, which tells the newer one of two copies
+ * @param revision number of changes since the creation, which identifies the newer one of two copies
  * @param keyEnds the ends of an adopted stream that its events don't show; null if there are none
- * @param membership its place in a spread stream; null for other streams
+ * @param membership its role in a spread stream; null for other streams
  * @param life null until the stream gets a lifetime, or is about to be finished
- * @param afterLoss the mark of the last loss that the shard had suspected before this stream's creation; 0 if there was none. That loss
- *     took nothing of this stream. Times couldn't prove that, because clocks and ids may be ahead
- * @param eventsFormat the {@link StoredFormat} that the events need, such as those of a journal; 0 if the rest of the record tells
+ * @param afterLoss the mark of the last loss that the shard had suspected before this stream's creation; 0 if there was none. That loss doesn't affect this
+ *     stream. Timestamps couldn't show that, because clocks and ids may be ahead
+ * @param eventsFormat the {@link StoredFormat} that the events need, such as those of a journal; 0 if the rest of the record determines the format
  * @param losses the newest one of each stripe that has had any, in the order of the stripes
  */
 public record StreamRecord(
@@ -54,7 +53,7 @@ public record StreamRecord(
         int eventsFormat,
         List<StoredLoss> losses,
         Erasure erasure) {
-    /** Most single erased events of a young stream, each of whose folds repeats the record. */
+    /** Most individually erased events that a young stream may have, because each of its folds repeats the record. */
     private static final int YOUNG_SINGLES_MAX = 64;
 
     public StreamRecord {
@@ -63,8 +62,7 @@ public record StreamRecord(
     }
 
     /**
-     * The ends of an adopted stream. They stand here because a tier and a backup copy the record, and of the archive only the part up to the
-     * last event.
+     * The ends of an adopted stream. They are in the record because a tier and a backup copy the whole record, but the archive only up to its last event.
      *
      * @param began the ordinal before the stream's first entry
      * @param lostThrough end of the newest loss that no entry followed; {@link Position#ZERO} for none
@@ -72,12 +70,12 @@ public record StreamRecord(
     public record KeyEnds(long began, Position lostThrough) {}
 
     /**
-     * The times that a stream's events don't tell, Unix milliseconds.
+     * The times of a stream's lifetime that its events don't show, in Unix milliseconds.
      *
      * @param fromMs {@code expire_after} begins no earlier: the last change of a lifetime, or a time after the last import or read
-     * @param keyGoneMs since when the key of an adopted stream is known to be gone; 0 if it isn't
-     * @param idleFromMs the same as {@code fromMs} without reads, for {@code finish_after_idle}; 0 if there is no difference. An older server
-     *     drops it, and finishes later
+     * @param keyGoneMs time since which the key of an adopted stream is known to be gone; 0 if it isn't
+     * @param idleFromMs the same as {@code fromMs} without reads, for {@code finish_after_idle}; 0 if there is no difference. An older server drops it, and
+     *     finishes later
      */
     public record Life(long fromMs, long keyGoneMs, long idleFromMs) {
         /** Stands for the time of creation, so that many streams have the same attributes. */
@@ -125,7 +123,7 @@ public record StreamRecord(
         this(id, settings, createdMs, deleted, null);
     }
 
-    /** The next revision, with other choices. The lifetimes begin anew if one of them changes. */
+    /** The next revision, with other chosen settings. The lifetimes restart if one of them changes. */
     StreamRecord with(Map<Setting, ?> chosen, @Nullable Adoption from, long nowMs) {
         boolean anew = Stream.of(Setting.values())
                 .anyMatch(
@@ -166,7 +164,7 @@ public record StreamRecord(
         return new Builder(this).build(same -> same.losses = List.of());
     }
 
-    /** A time shortly after this member was made in the place of a lost one; 0 for any other stream. */
+    /** A time shortly after this member was created to replace a lost one; 0 for any other stream. */
     public long madeAnewMs() {
         return membership == null ? 0 : membership.lostBelowMs();
     }
@@ -181,7 +179,7 @@ public record StreamRecord(
         return life == null ? createdMs : Math.max(createdMs, life.fromMs);
     }
 
-    /** The same for {@code finish_after_idle}. */
+    /** The time before which {@code finish_after_idle} doesn't begin, Unix milliseconds. */
     public long idleFromMs() {
         return life == null || life.idleFromMs == 0 ? lifeFromMs() : Math.max(createdMs, life.idleFromMs);
     }
@@ -242,7 +240,7 @@ public record StreamRecord(
         });
     }
 
-    /** The record that takes this one's place when the stream is deleted. */
+    /** The record that replaces this one when the stream is deleted. */
     public StreamRecord tombstone() {
         return new Builder(id, settings, createdMs).build(tombstone -> tombstone.deleted = true);
     }

@@ -7,7 +7,7 @@ import dev.tidemark.event.id.StreamName;
 import java.util.Iterator;
 import org.jspecify.annotations.Nullable;
 
-/** The streams whose ends are in the shared queue, and which so need no objects while nobody uses them. Any thread; nothing blocks. */
+/** The catalog of young streams. Their ends are in the shared queue, so they need no objects while they are unused. Any thread; nothing blocks. */
 public interface YoungStreams {
     /**
      * A young stream as it is stored.
@@ -30,7 +30,7 @@ public interface YoungStreams {
             long oldestEndsMs,
             long oldestOnDiskEndsMs) {}
 
-    /** Null if the name has no stream, or a direct one. */
+    /** The young stream of that name; null if there is no such stream, or if the stream is direct. */
     @Nullable
     Young find(StreamName name);
 
@@ -47,10 +47,10 @@ public interface YoungStreams {
      */
     Iterator<String> namesFrom(String first);
 
-    /** Has {@link #takeDue} give a stream from a time on, Unix milliseconds. An earlier time stays. */
+    /** Schedules a stream, so that {@link #takeDue} returns it from this time on (Unix milliseconds). An earlier scheduled time is kept. */
     void dueAt(StreamName name, long atMs);
 
-    /** Takes a stream whose time has come; null if there is none. */
+    /** Removes and returns a stream that is due; null if there is none. */
     @Nullable
     StreamName takeDue(long nowMs);
 }

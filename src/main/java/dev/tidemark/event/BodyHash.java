@@ -16,7 +16,7 @@ public record BodyHash(long high, long low) {
     /** Length of the text. */
     public static final int TEXT_LENGTH = 32;
 
-    /** The first half of the SHA-256 of some parts, one behind the other. */
+    /** The first half of the SHA-256 of the concatenated parts. */
     public static BodyHash of(byte[]... parts) {
         ByteBuffer bytes = ByteBuffer.wrap(sha256(parts));
         return new BodyHash(bytes.getLong(), bytes.getLong());

@@ -71,13 +71,13 @@ public final class ContentType {
         return (semicolon < 0 ? type : type.substring(0, semicolon)).trim().toLowerCase(Locale.ROOT);
     }
 
-    /** True for {@code application/json} and {@code *}{@code /*+json}: answers give the payload under {@code data}. */
+    /** True for {@code application/json} and {@code *}{@code /*+json}: responses have the payload under {@code data}. */
     public static boolean isJson(String type) {
         String base = type.equals(JSON) ? type : base(type);
         return base.equals(JSON) || base.endsWith("+json");
     }
 
-    /** True for {@code text/*}: answers give the payload under {@code text} if it is valid UTF-8. */
+    /** True for {@code text/*}: responses have the payload under {@code text} if it is valid UTF-8. */
     public static boolean isText(String type) {
         return type.startsWith("text/");
     }

@@ -111,7 +111,7 @@ public record Erasure(
         return new Erasure(horizon, singles, more, swept, sinceMs);
     }
 
-    /** Notes the event after a horizon, unless the horizon has moved. */
+    /** Records the event after a horizon, unless the horizon has moved. */
     public Erasure followedBy(Position last, Position next) {
         return last.equals(through())
                 ? new Erasure(new Horizon(last, horizon.events, next, horizon.stamp), singles, proofs, swept, sinceMs)

@@ -14,7 +14,7 @@ import org.jspecify.annotations.Nullable;
  * @param ordinal number of the event in its stripe, from 1
  * @param time claimed time in Unix milliseconds, or {@link #NO_TIME}
  * @param late true if the claimed time was at or below the frontier
- * @param type content type, as {@link ContentType#normalize} gives it
+ * @param type content type, as {@link ContentType#normalize} returns it
  * @param extras producer fields and voided ordinals, if there are any
  * @param payload the bytes as they came in; not copied, so nobody may change them
  */

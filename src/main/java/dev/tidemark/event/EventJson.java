@@ -11,16 +11,15 @@ import java.util.Arrays;
 import java.util.Base64;
 
 /**
- * The JSON object of an event, as every answer gives it, written once when the event enters a
- * {@link Chunk}:
+ * The JSON object of an event, as every response has it, written once when the event enters a {@link Chunk}:
  *
  * <pre>
  *  {"id":"EVT…","cursor":"…","at":1764440000123,"time":…,"content_type":"…","late":true,"data":…}
  *  |<-------------- HEAD_BYTES ------------->|<--------- where the event has them -------->|
  * </pre>
  *
- * In managed streams, the head has the same length in every event, so that a reader can put {@code "provisional":true} behind it. In
- * adopted streams, the id is Redis's own, and {@code at} is left out where that id doesn't begin with a time.
+ * In managed streams, the head has the same length in every event, so that a reader can put {@code "provisional":true} after it. In adopted streams, the id is
+ * Redis's own, and {@code at} is left out where that id doesn't begin with a time.
  */
 public final class EventJson {
     private static final byte[] BEFORE_ID = ascii("{\"id\":\"");
@@ -109,7 +108,7 @@ public final class EventJson {
         return at + 1;
     }
 
-    /** Place of the cursor in an object that starts at {@code start}. */
+    /** Offset of the cursor in an object that starts at {@code start}. */
     public static int cursorAt(byte[] json, int start) {
         int end = start + BEFORE_ID.length;
         if (json[end] == EventId.PREFIX.charAt(0)) {

@@ -41,7 +41,7 @@ public final class Fields {
     /**
      * Writes fields as JSON text, which may be up to six times as long.
      *
-     * @param fields names and values, in turn
+     * @param fields alternating names and values
      */
     public static byte[] toJson(List<byte[]> fields) {
         boolean text = true;
@@ -161,7 +161,7 @@ public final class Fields {
     }
 
     /**
-     * Reads the fields that {@link #toJson} wrote: names and values, in turn.
+     * Reads the fields that {@link #toJson} wrote: alternating names and values.
      *
      * @throws IllegalArgumentException if {@code json} has another form
      */

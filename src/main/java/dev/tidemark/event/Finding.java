@@ -28,18 +28,18 @@ public record Finding(Kind kind, String file, long excerpt, Position event, Stri
         MISSING,
         /** A file holds events that belong elsewhere. */
         SWAPPED,
-        /** An event comes again, or behind a later one. */
+        /** An event is repeated, or comes after a later one. */
         REPEATED,
         /** Ordinals that neither an event nor a gap accounts for. */
         ORDINALS,
-        /** A waypoint tells another count than the events before it. */
+        /** A waypoint's count differs from the number of events before it. */
         COUNT,
         /** Live log and archive don't agree on an event that both should have. */
         DIFFERENT,
         /** A file can't be read, so nothing is known of it. */
         UNREADABLE;
 
-        /** The name as answers and commands write it. */
+        /** The name as responses and commands write it. */
         public String text() {
             return name().toLowerCase(Locale.ROOT);
         }
@@ -48,7 +48,7 @@ public record Finding(Kind kind, String file, long excerpt, Position event, Stri
     /**
      * The event's id; null if there is none.
      *
-     * @param stream the stream's generation, which tells how ids are written
+     * @param stream the stream's generation, which determines how ids are written
      */
     public @Nullable String eventId(Generation stream) {
         return event.equals(Position.ZERO) ? null : stream.idText(event);

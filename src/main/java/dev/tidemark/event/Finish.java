@@ -90,7 +90,7 @@ public record Finish(Position id, String reason) {
         return !position.isBefore(id);
     }
 
-    /** The answer to an append that comes later. */
+    /** The error for an append after the finish. */
     public Problem refusal(StreamId stream) {
         return new Problem(
                         Problem.Kind.FINISHED,

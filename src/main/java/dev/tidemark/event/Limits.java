@@ -6,7 +6,7 @@ package dev.tidemark.event;
  * @param eventBytesMax greatest payload of one event
  * @param bodyBytesMax greatest decoded body of one request
  * @param batchEventsMax most events in one request
- * @param pageBytesMax greatest answer that isn't streamed; a longer one ends early and says so
+ * @param pageBytesMax greatest response that isn't streamed; a longer one ends early and says so
  * @param arrayValuesMax most values in one array of the Durable Streams protocol, whose clients count only bytes
  */
 public record Limits(int eventBytesMax, int bodyBytesMax, int batchEventsMax, int pageBytesMax, int arrayValuesMax) {

@@ -7,7 +7,7 @@ import org.jspecify.annotations.Nullable;
  * An event on its way in, before it has an id.
  *
  * @param payload bytes as they came; not copied, so nobody may change them
- * @param type content type, as {@link ContentType#normalize} gives it
+ * @param type content type, as {@link ContentType#normalize} returns it
  * @param time claimed time in Unix milliseconds, or {@link Event#NO_TIME}
  * @param importId the event's own id if an import keeps that, else null
  * @param line physical line in the request's body, from 1

@@ -9,10 +9,10 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The ids of the events of one request, in the order in which they were sent. They are enough to give a retry the same answer. Immutable.
+ * The ids of the events of one request, in the order in which they were sent. They are enough to send a retry the same response. Immutable.
  *
- * <p>Minted ids follow each other, so they are kept as runs. Claimed times may scatter them into more than {@link #RUNS_MAX} runs. Then
- * only their number and the first, last and highest id are kept, so that memory is bounded; {@link #isWhole} tells.
+ * <p>Minted ids follow each other, so they are kept as runs. Claimed times may scatter them into more than {@link #RUNS_MAX} runs. Then only their number and
+ * the first, last and highest id are kept, so that memory is bounded; see {@link #isWhole}.
  *
  * <pre>
  *   text of runs         EVT0KHTOWnGLuC,EVT0KHTOWnGLv0+4        one id; then one and the four after it
@@ -142,7 +142,7 @@ public final class RequestIds {
         return new EventId(number).position();
     }
 
-    /** Parses ids; null if {@code text} isn't exactly what {@link #toString} gives. */
+    /** Parses ids; null if {@code text} isn't exactly what {@link #toString} returns. */
     public static @Nullable RequestIds parseOrNull(String text) {
         if (text.length() > TEXT_LENGTH_MAX) {
             return null;

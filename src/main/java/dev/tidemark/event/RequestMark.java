@@ -1,7 +1,7 @@
 package dev.tidemark.event;
 
 /**
- * The mark on the first event of a request with a {@link Producer}. By this mark a retry is recognized and gets the first answer again.
+ * The mark on the first event of a request with a {@link Producer}. By this mark a retry is recognized and gets the first response again.
  *
  * @param body hash of the body
  * @param ids of all its events

@@ -10,7 +10,7 @@ public final class ReservedType {
     /** Stands in a collection for missing events of a source. */
     public static final String NOTICE = "application/vnd.tidemark.notice+json;notice";
 
-    /** Stands in the place of an erased event. */
+    /** Replaces an erased event. */
     public static final String ERASED = "application/vnd.tidemark.erased+json;erased";
 
     private ReservedType() {}

@@ -4,9 +4,9 @@ import dev.tidemark.event.settings.Setting;
 import java.util.Map;
 
 /**
- * The number of the form in which data is stored. A change that older servers would misread takes the next number. Before anything is
- * written in that form, each place is marked with the number: the data directory, the tier and a backup. A place without a mark has format 1.
- * Every server refuses a place whose number it doesn't know. An addition that older servers safely pass over needs no number.
+ * The number of the form in which data is stored. A change that older servers would misread takes the next number. Before anything is written in that form,
+ * each storage location is marked with the number: the data directory, the tier and a backup. A location without a mark has format 1. Every server refuses a
+ * location whose number it doesn't know. An addition that older servers safely ignore needs no number.
  */
 public final class StoredFormat {
     /** The settings that came after format 1, each with the format that brought it. Servers refuse a record with an unknown setting. */
@@ -72,7 +72,7 @@ public final class StoredFormat {
 
     private StoredFormat() {}
 
-    /** The newest format that this version reads. It rises with each number that is given above. */
+    /** The newest format that this version reads. Raise this with each new format above. */
     public static int newest() {
         return TERMS;
     }
@@ -82,7 +82,7 @@ public final class StoredFormat {
         return NEWER_SETTINGS.getOrDefault(setting, 1);
     }
 
-    /** The reason why a place with a newer format is refused. */
+    /** The reason why a storage location with a newer format is refused. */
     public static String refusal(String place, int format) {
         return place + " has format " + format + ", and this version of Tidemark reads formats up to " + newest()
                 + "; use the version that wrote it, or a newer one";

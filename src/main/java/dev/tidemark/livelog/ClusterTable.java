@@ -5,18 +5,18 @@ import java.util.Map;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
-/** The cluster's table in Redis. */
+/** The cluster's table of nodes and shard owners, in Redis. */
 public interface ClusterTable {
     /** Writes the line of a node, and returns the whole table, in one script. A null line removes the node. */
     Future<Rows> beat(String node, @Nullable String line);
 
-    /** Gives a shard to a node under the next epoch, if its epoch is still {@code epoch} (0: no row yet). Returns the row as it is then. */
+    /** Assigns a shard to a node under the next epoch, if the shard's epoch is still {@code epoch} (0: no row yet). Returns the resulting row. */
     Future<Owner> give(int shard, long epoch, String node);
 
-    /** Writes down what all nodes must agree on, unless somebody did that before. Returns the text that counts. */
+    /** Stores the terms that all nodes must agree on, unless they are stored already. Returns the stored text. */
     Future<String> agree(String terms);
 
-    /** Writes down the cluster's id, unless somebody did that before. Returns the id that counts. */
+    /** Stores the cluster's id, unless one is stored already. Returns the stored id. */
     Future<String> identify(String id);
 
     /** The id of the cluster whose events this Redis has; empty if none is known. */

@@ -1,7 +1,7 @@
 package dev.tidemark.livelog;
 
 /**
- * The oldest or the newest entry of a live log, as far as it tells about the whole.
+ * The counts in the oldest or the newest entry of a live log, from which the length of the whole log is computed.
  *
  * @param ordinal of its last event; 0 if it is foreign
  * @param count number of its events

@@ -14,7 +14,9 @@ import java.util.function.BooleanSupplier;
 public interface LiveLog extends LiveLogReader, LiveLogTrimmer, LiveLogAdmin, StripeAppender.Connector {
     // ---- the prefix
 
-    /** Connects for an {@link #open} that follows soon, and that clients will wait for. Changes nothing in Redis. On an event loop. */
+    /**
+     * Connects in advance for an {@link #open} that follows soon, and that clients will wait for. Changes nothing in Redis. Must be called on an event loop.
+     */
     Future<?> connectAhead();
 
     /**
@@ -41,7 +43,7 @@ public interface LiveLog extends LiveLogReader, LiveLogTrimmer, LiveLogAdmin, St
 
     Predecessor predecessor();
 
-    /** Makes this owner the {@link Predecessor} of the next one. Must come before it serves. */
+    /** Makes this owner the {@link Predecessor} of the next one. Must be called before this owner serves. */
     Future<Void> replacePredecessor();
 
     /** True while a shard's connections wait for the tier, because Redis has changed. */
@@ -50,24 +52,24 @@ public interface LiveLog extends LiveLogReader, LiveLogTrimmer, LiveLogAdmin, St
     /** True if no connection of a predecessor is left, as far as this is known. Then nothing that a predecessor sent can still arrive. */
     boolean isAlone();
 
-    /** True if the prefix is lost for good. */
+    /** True if this process has lost the prefix permanently. */
     boolean isFenced();
 
-    /** True if the prefix is lost for good because Redis came back with the claim of an earlier owner. */
+    /** True if this process has lost the prefix permanently because Redis came back with the claim of an earlier owner. */
     boolean isUndone();
 
-    /** True once every call fails for good, because the server stops. */
+    /** True once all calls fail permanently, because the server stops. */
     boolean isClosed();
 
     /** Closes the connections for commands; keepers must close their own. */
     Future<Void> close();
 
-    /** Removes what Redis has of a prefix that nobody needs any more, once it has no streams. Stop right after that. */
+    /** Removes the remaining keys of a prefix that has no streams and is no longer needed. The caller must stop right afterwards. */
     Future<Void> forget();
 
     // ---- Redis itself
 
-    /** The facts that Redis tells of itself now. The call also shows whether Redis answers. */
+    /** Queries Redis for its current facts. The call also shows whether Redis responds. */
     Future<RedisFacts> facts();
 
     /** The facts about Redis's memory now; the others are unknown. */
@@ -82,10 +84,13 @@ public interface LiveLog extends LiveLogReader, LiveLogTrimmer, LiveLogAdmin, St
     /** Times of all commands, from the call to Redis's response. */
     DurationHistogram commandTimes();
 
-    /** Lets the connections that are made from now on pack batches, whenever {@code allowed} says so. */
+    /** Lets connections that are made from now on pack batches, whenever {@code allowed} returns true. */
     void packWhen(BooleanSupplier allowed);
 
-    /** The same for batches that are too long for an entry each. Until {@code allowed} says so, the longest are refused for now. */
+    /**
+     * Like {@link #packWhen}, for batches that are too long for one entry per event. Until {@code allowed} returns true, the longest batches get a retryable
+     * error.
+     */
     default void packLongWhen(BooleanSupplier allowed) {}
 
     // ---- keys and records of streams
@@ -93,7 +98,7 @@ public interface LiveLog extends LiveLogReader, LiveLogTrimmer, LiveLogAdmin, St
     /** Creates a stream that has an archive already. Its keys look as if all events up to the watermark had been trimmed. */
     Future<Void> createAt(StreamId stream, int stripes, String description, Position watermark);
 
-    /** Gives a stream of one stripe its keys back after {@link #rest}, as if all events up to the watermark had been trimmed. */
+    /** Recreates the keys of a one-stripe stream after {@link #rest}, as if all events up to the watermark had been trimmed. */
     Future<Void> wake(StreamId stream, String description, Position watermark);
 
     /** Removes the keys of a stream of one stripe, and its copy in the registry. Its events up to the watermark must be archived. */
@@ -111,14 +116,14 @@ public interface LiveLog extends LiveLogReader, LiveLogTrimmer, LiveLogAdmin, St
     /** Keeps the tombstone of a stream for the next owners of the prefix. */
     Future<Void> bury(StreamId stream, String tombstone);
 
-    /** The tombstones given to {@link #bury}. */
+    /** The tombstones that {@link #bury} has stored. */
     Future<Collection<String>> tombstones();
 
     Future<Void> dropTombstone(StreamId stream);
 
     // ---- for the next start of a single server
 
-    /** Keeps a mark of the server's progress under a name, also in a full Redis. */
+    /** Stores a named mark of the server's progress, even if Redis is full. */
     Future<Void> markProgress(String name, String text);
 
     /** The texts of {@link #markProgress}, by name. */
@@ -126,14 +131,14 @@ public interface LiveLog extends LiveLogReader, LiveLogTrimmer, LiveLogAdmin, St
 
     // ---- for the next owner of a cluster's shard
 
-    /** Keeps a text that the next owner of the prefix needs. */
+    /** Stores the reservation of ids, a text that the next owner of the prefix needs. */
     Future<Void> reserve(String text);
 
     /** As {@link #reserve}, but only replaces a text. Does nothing if Redis has none. */
     Future<Void> renewReservation(String text);
 
     /**
-     * Writes the same text whether replicas are missing or not, and then counts them.
+     * Writes the reservation even if replicas are missing, and then counts the replicas that have it.
      *
      * @param mayCreate true for {@link #reserve}, false for {@link #renewReservation}
      * @return true if all replicas have the text
@@ -143,6 +148,6 @@ public interface LiveLog extends LiveLogReader, LiveLogTrimmer, LiveLogAdmin, St
     /** The text of {@link #reserve}; empty if there is none. */
     Future<String> reserved();
 
-    /** Only for a cluster's shard. */
+    /** The table of the streams' ends. Only for a cluster's shard. */
     StoredEnds ends();
 }

@@ -5,7 +5,7 @@ import dev.tidemark.event.id.StreamId;
 import dev.tidemark.event.id.StripeId;
 import io.vertx.core.Future;
 
-/** Makes, blanks and removes a stream's data in Redis. */
+/** Creates, blanks and removes a stream's data in Redis. */
 public interface LiveLogAdmin {
     /**
      * Makes the keys of a new stream, and its copy in the registry. Existing keys stay; an existing copy is replaced.
@@ -18,8 +18,8 @@ public interface LiveLogAdmin {
     Future<Void> delete(StreamId stream, int stripes);
 
     /**
-     * Puts blanks in the place of a stripe's erased events, all in one step. Entry ids, counts and the key's position stay. Fails if the key
-     * has more entries than {@code entriesMax}, or consumer groups of other programs.
+     * Replaces a stripe's erased events with blanks, atomically. Entry ids, counts and the key's position stay. Fails if the key has more entries than
+     * {@code entriesMax}, or consumer groups of other programs.
      */
     Future<Void> blank(StripeId stripe, Erasure erasure, int entriesMax);
 }

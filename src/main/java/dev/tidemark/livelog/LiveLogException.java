@@ -6,17 +6,17 @@ import org.jspecify.annotations.Nullable;
 public final class LiveLogException extends RuntimeException {
     private static final long serialVersionUID = 1L;
 
-    /** Kinds of failures: what is known of the command, and whether the same one may succeed later. */
+    /** Kinds of failures. Each says whether the command may have been executed, and whether a retry may succeed. */
     public enum Kind {
         /** The command never left: there is no connection, or too much is in flight on it. */
         NOT_SENT,
-        /** The command may or may not have been executed: the connection broke, or no answer came in time. */
+        /** The command may or may not have been executed: the connection broke, or no response came in time. */
         UNKNOWN,
         /** Redis is over its memory limit. */
         OUT_OF_MEMORY,
         /** Redis can't execute the command now (LOADING, READONLY, MISCONF, BUSY, CLUSTERDOWN, TRYAGAIN, MASTERDOWN and the like). */
         NOT_NOW,
-        /** The stream has a higher id already: something else wrote, or a fence stands in the way. */
+        /** The stream has a higher id already: another program has written, or a fence blocks the id. */
         ID_TOO_LOW,
         /** The key isn't there. */
         KEY_MISSING,
@@ -25,7 +25,7 @@ public final class LiveLogException extends RuntimeException {
         /** Redis will never execute the command as things are (NOAUTH, NOPERM, MOVED, CROSSSLOT, unknown command and the like). */
         REFUSED;
 
-        /** True if the failure is Redis's own answer. */
+        /** True if the failure is a response of Redis, and not a fault of the connection. */
         public boolean isAnswer() {
             return this != NOT_SENT && this != UNKNOWN;
         }

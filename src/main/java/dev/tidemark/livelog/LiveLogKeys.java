@@ -7,8 +7,8 @@ import dev.tidemark.event.id.StreamName;
 import dev.tidemark.event.id.StripeId;
 
 /**
- * Names of Tidemark's keys in Redis. Keys that are used together share a hash tag. Stream names are percent-encoded where they would end a
- * tag early, so that different names never meet.
+ * Names of Tidemark's keys in Redis. Keys that are used together share a hash tag. Stream names are percent-encoded where they would end a tag early, so that
+ * different names never collide.
  *
  * <pre>
  *   tidemark:owner                                    string  id of the data directory that owns the prefix
@@ -50,7 +50,7 @@ public record LiveLogKeys(String prefix) {
         return prefix + ":owner";
     }
 
-    /** Key of the ids that may have been given, for an owner on another machine. */
+    /** Key of the reservation of ids, for an owner on another machine. */
     public String reserved() {
         return prefix + ":reserved";
     }
@@ -101,7 +101,7 @@ public record LiveLogKeys(String prefix) {
     }
 
     /**
-     * Name of the consumer group that tells whose live log a key is, even after the key was renamed, copied or restored. Nobody reads with
+     * Name of the consumer group that identifies a key as this stripe's live log, even after the key was renamed, copied or restored. No consumer reads with
      * this group.
      */
     public static String mark(StripeId stripe) {
@@ -122,7 +122,7 @@ public record LiveLogKeys(String prefix) {
         return tag(stripe) + ":quarantine";
     }
 
-    /** Key of the copy that takes the live log's place when its position is put back. */
+    /** Key of the copy that replaces the live log when its last id is lowered. */
     public String restored(StripeId stripe) {
         return tag(stripe) + ":restored";
     }

@@ -8,8 +8,8 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * Reads a stripe's Redis stream. Any thread may call. A future completes on the caller's context, and fails with a
- * {@link LiveLogException}: an error is never an empty answer.
+ * Reads a stripe's Redis stream. Any thread may call. A future completes on the caller's context, and fails with a {@link LiveLogException}: an error never
+ * becomes an empty result.
  */
 public interface LiveLogReader {
     /**

@@ -11,7 +11,7 @@ import java.util.List;
  * @param first entry id of the oldest event or foreign entry; {@link Position#ZERO} if there is none
  * @param last entry id of the newest entry; {@link Position#ZERO} if there is none
  * @param lastGenerated Redis's last-generated id: Redis refuses ids at or below this
- * @param bytes memory of the key as Redis estimates it, or 0 if Redis doesn't tell
+ * @param bytes memory of the key as Redis estimates it, or 0 if Redis doesn't report it
  * @param packed the count of {@link NewEntries#packedBefore} for the next entry; only for one stripe
  */
 public record LiveLogState(

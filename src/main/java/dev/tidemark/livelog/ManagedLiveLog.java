@@ -9,9 +9,9 @@ import java.util.List;
 import java.util.function.BiConsumer;
 
 /**
- * The live log as fold and readers see it, for managed and adopted streams alike. An adopted stream has no live log of ours: what isn't
- * archived is in memory, and the key belongs to other programs. So its live log always looks empty here, and nothing is written for it. Only
- * the new watermark is passed on, because the trimming of the user's key waits for that.
+ * The live log as the fold and readers see it, for managed and adopted streams alike. An adopted stream has no live log of ours: its unarchived events are in
+ * memory, and its key belongs to other programs. So such a live log always looks empty here, and nothing is written for it. Only each new watermark is passed
+ * on, because the trimming of the user's key waits for the archive.
  */
 public final class ManagedLiveLog implements LiveLogReader, LiveLogTrimmer, LiveLogAdmin {
     private static final LiveLogState NONE = new LiveLogState(true, 0, Position.ZERO, Position.ZERO, Position.ZERO, 0);
@@ -23,7 +23,7 @@ public final class ManagedLiveLog implements LiveLogReader, LiveLogTrimmer, Live
 
     /**
      * @param liveLog the live log of managed streams
-     * @param adoptedArchived told of each new watermark of an adopted stream; any thread
+     * @param adoptedArchived called with each new watermark of an adopted stream; any thread
      */
     public <T extends LiveLogReader & LiveLogTrimmer & LiveLogAdmin> ManagedLiveLog(
             T liveLog, BiConsumer<StreamId, Position> adoptedArchived) {

@@ -7,13 +7,13 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * The events of one append, in the form in which the live log stores them: an entry for each event, or a few packs. A pack is one entry
- * with a {@link Block}, under the entry id of its last event. So a trim never removes an event at or above its bound.
+ * The events of one append, in the form in which the live log stores them: an entry for each event, or a few packs. A pack is one entry with a {@link Block},
+ * under the entry id of its last event. So a trim never removes an event at or above its bound.
  *
  * @param events in rising order of their entry ids, with ordinals that follow each other
  * @param packs all these events, in the same order; empty for an entry each
- * @param packedBefore number of the stripe's earlier events that share an entry with a later one. Entries carry this count, so the two ends
- *     of a live log tell how many events it has
+ * @param packedBefore number of the stripe's earlier events that share an entry with a later one. Entries carry this count, so the two ends of a live log show
+ *     how many events it has
  */
 public record NewEntries(List<Event> events, List<Block> packs, long packedBefore) {
     /** Smallest number of events that are packed. With fewer, most of an append's cost is its request. */

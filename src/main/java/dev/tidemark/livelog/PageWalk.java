@@ -7,10 +7,10 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * Collects one page of events from the entries of a live log. Redis bounds an answer only by a count, so the page is fetched in parts:
- * first a few entries, then as many as the largest one so far lets fit. A page that is large enough ends early, and says so.
+ * Collects one page of events from the entries of a live log. Redis limits a response only by count, so the page is fetched in parts: first a few entries, then
+ * as many as would fit if all were as large as the largest so far. A page that reaches its size limit ends early, and is marked as full.
  *
- * <p>A pack stands under the id of its last event. So the first entry above a range may have events of the range, and is looked at too.
+ * <p>A pack is stored under the id of its last event. So the first entry above a range may have events of the range, and is examined too.
  */
 public final class PageWalk {
     public static final int COUNT_MAX = 1_000;
@@ -36,7 +36,7 @@ public final class PageWalk {
         }
     }
 
-    /** Gives the entries of one key. */
+    /** Fetches the entries of one key. */
     public interface Entries {
         /** At most {@code count} entries from {@code start} to {@code end}, both inclusive. Each is decoded when it is taken. */
         Future<List<Entry>> fetch(Position start, Position end, int count, boolean reverse);
@@ -73,7 +73,7 @@ public final class PageWalk {
         next = firstPart;
     }
 
-    /** Lets all entries count as foreign, whatever they look like. */
+    /** Treats all entries as foreign, whatever their content. */
     public void takeAllAsForeign() {
         allForeign = true;
     }
@@ -120,7 +120,7 @@ public final class PageWalk {
                 });
     }
 
-    /** Looks at the entry behind the last one. That may be a pack that begins within the range, or one that has come just now. */
+    /** Examines the entry after the last one. That may be a pack that begins within the range, or an entry that has just arrived. */
     private Future<LiveLogPage> beyondBound() {
         if (reverse || bound.equals(Position.MAX) || isAtBound()) {
             return page(false);

@@ -5,7 +5,7 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * All that one question to Redis tells of a stream that other programs write. Everything is of the same moment.
+ * The state of another program's stream, as one atomic query to Redis returns it.
  *
  * @param length number of entries
  * @param last {@code last-generated-id}, cut to what a position holds
@@ -26,7 +26,7 @@ public record SourceKey(
     public static final long UNKNOWN = -1;
 
     public SourceKey {
-        // A page that ends with the newest entry has all.
+        // A page that ends with the newest entry is complete.
         List<SourceEntry> entries = page.entries();
         if (page.full()
                 && !entries.isEmpty()
@@ -35,7 +35,7 @@ public record SourceKey(
         }
     }
 
-    /** True if an entry above a position was deleted singly, as far as Redis tells. */
+    /** True if Redis reports that an entry above a position was deleted individually. */
     public boolean hasDeletedAbove(Position position) {
         return deleted != null && deleted.isAfter(position);
     }

@@ -6,16 +6,16 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A connection to the Redis of other programs. Belongs to the event loop on which it was made. Futures fail with a
- * {@link LiveLogException} whose text tells an operator what to do.
+ * A connection to the Redis of other programs. Belongs to the event loop on which it was made. Futures fail with a {@link LiveLogException} whose message names
+ * the remedy for an operator.
  *
- * <p>Redis tells once of the next change of each key that was read here. Another read asks for the next such message. Of keys with a
- * beginning that was named at the start it tells each time, read or not.
+ * <p>After a key was read over this connection, Redis reports its next change, once. Each further read renews that request. For keys with one of the prefixes
+ * named at the connect, Redis reports every change, whether they were read or not.
  */
 public interface SourceLink {
-    /** Gets what Redis tells by itself. On the connection's event loop. */
+    /** Receives Redis's notifications, on the connection's event loop. */
     interface Listener {
-        /** The key changed after it was read, or went away. */
+        /** The key has changed or was removed since it was read. */
         void changed(String key);
 
         /** All keys may have changed, because a database was flushed. */
@@ -30,15 +30,15 @@ public interface SourceLink {
         /**
          * Connects on the current event loop.
          *
-         * @param prefixes if there are any, changes are told of all keys that begin so, read or not
+         * @param prefixes Redis reports the changes of all keys with these prefixes, whether they were read or not; may be empty
          */
         Future<SourceLink> connect(Listener listener, List<String> prefixes);
     }
 
-    /** The reason why Redis doesn't tell of changes; empty if it does. */
+    /** The reason why Redis doesn't report changes; empty if it does. */
     String untracked();
 
-    /** A sentence for each setting with which Redis may lose entries before they are read, as far as it tells its settings. */
+    /** A warning for each setting with which Redis may lose entries before they are read, as far as Redis reveals its settings. */
     default List<String> warnings() {
         return List.of();
     }
@@ -47,8 +47,7 @@ public interface SourceLink {
     Future<SourceKey.Page> entries(String key, Position from, int count);
 
     /**
-     * Reads everything that tells where a key stands, in one step. Fails with {@link LiveLogException.Kind#WRONG_KEY} if the key isn't a
-     * stream.
+     * Reads the whole state of a key atomically. Fails with {@link LiveLogException.Kind#WRONG_KEY} if the key isn't a stream.
      *
      * @param anchor id of the entry to begin with; null for the first one
      * @return null if there is no such key
@@ -68,7 +67,7 @@ public interface SourceLink {
     Future<Void> removeGroup(String key, String group);
 
     /**
-     * Finds the next some keys of streams.
+     * Scans for the next keys that hold streams.
      *
      * @param pattern as {@code SCAN … MATCH} takes it
      * @param cursor {@code 0} at the beginning
@@ -81,7 +80,7 @@ public interface SourceLink {
     void close();
 
     /**
-     * Some keys.
+     * One page of a scan.
      *
      * @param cursor for the next call; {@code 0} at the end
      */

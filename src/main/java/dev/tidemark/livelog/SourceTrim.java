@@ -4,18 +4,18 @@ import dev.tidemark.event.id.Position;
 import java.util.List;
 
 /**
- * A request to trim a stream that other programs write. Entries go away only below every one of the bounds, and below the position of each
- * consumer group that isn't ignored.
+ * A request to trim a stream that other programs write. Entries are removed only below every one of the bounds, and below the position of each consumer group
+ * that isn't ignored.
  *
  * @param group name of our own consumer group
  * @param createGroup true to make the group if there is none, and the entry at {@code watermark} shows that the key is the right one
  * @param watermark position up to which the archive has everything; the group's new position
  * @param keepFrom entries from here on are within the window of time; {@link Position#ZERO} if that sets no bound
  * @param keepEntries number of newest entries to keep; {@link Long#MAX_VALUE} for no bound
- * @param stepEntries greatest number of entries that are looked at to find the first one to keep
- * @param respectGroups true to regard the other consumer groups
- * @param ignoreGroups names of consumer groups that are passed over
- * @param ignoreIdleMs groups whose consumers were all idle for longer are passed over, too; 0 for none
+ * @param stepEntries greatest number of entries that are read to find the first one to keep
+ * @param respectGroups true to respect the other consumer groups
+ * @param ignoreGroups names of consumer groups that are ignored
+ * @param ignoreIdleMs groups whose consumers were all idle for longer are ignored too; 0 for none
  */
 public record SourceTrim(
         String group,
@@ -35,14 +35,14 @@ public record SourceTrim(
     }
 
     /**
-     * The answer to a trim.
+     * The result of a trim.
      *
      * @param grouped false if our own consumer group is missing and wasn't made; then nothing was done
      * @param removed number of entries that are gone now
      * @param more true if another call would remove more
      * @param bound first entry to keep
      * @param blockingGroup the consumer group that keeps the trim from going further; empty if there is none
-     * @param passedOver groups that were passed over and miss entries now, with the last id that was delivered to them
+     * @param passedOver groups that were ignored and miss entries now, with the last id that was delivered to them
      */
     public record Outcome(
             boolean grouped,

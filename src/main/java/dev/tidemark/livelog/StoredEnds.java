@@ -6,8 +6,8 @@ import io.vertx.core.Future;
 import java.util.Map;
 
 /**
- * The table in which a cluster's shard keeps the ends of its streams, by name. The table also has a <b>voucher</b>, a text that tells whether
- * it can be trusted. Any thread; futures complete on the caller's context.
+ * The table in which a cluster's shard keeps the ends of its streams, by name. The table also has a <b>voucher</b>, a text that shows whether the table can be
+ * trusted. Any thread; futures complete on the caller's context.
  */
 public interface StoredEnds {
 
@@ -23,16 +23,16 @@ public interface StoredEnds {
 
     Future<Map<String, String>> all();
 
-    /** Empty if there is none. */
+    /** The table's voucher; empty if there is none. */
     Future<String> voucher();
 
-    /** Empties the table, and gives it a voucher. */
+    /** Empties the table, and sets its voucher. */
     Future<Void> clear(String voucher);
 
-    /** Does nothing if the table has another voucher than the expected one. */
+    /** Replaces the voucher, unless the table has another one than expected. */
     Future<Void> replaceVoucher(String expected, String next);
 
-    /** A word that changes when Redis restarts or another one takes its place; empty if Redis doesn't tell. */
+    /** Redis's run and replication ids, which change at a restart or failover; empty if Redis doesn't report them. */
     Future<String> history();
 
     /** The registry's descriptions, by name. */

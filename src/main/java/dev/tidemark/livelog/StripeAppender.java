@@ -7,9 +7,9 @@ import io.vertx.core.Future;
 import java.util.List;
 
 /**
- * A keeper's own connection to Redis, and the only way by which entries are written. Used on the keeper's event loop only. Commands are
- * pipelined and answered in the order of the calls, also those of {@link LiveLogReader}. A closed connection never comes back: every call
- * fails with {@link LiveLogException.Kind#NOT_SENT}, and commands without an answer fail with {@link LiveLogException.Kind#UNKNOWN}.
+ * A keeper's own connection to Redis, and the only way by which entries are written. Used on the keeper's event loop only. Commands are pipelined, and complete
+ * in the order of the calls, also those of {@link LiveLogReader}. A closed connection never comes back: every call fails with
+ * {@link LiveLogException.Kind#NOT_SENT}, and commands without a response fail with {@link LiveLogException.Kind#UNKNOWN}.
  */
 public interface StripeAppender extends LiveLogReader {
     /**
@@ -40,47 +40,45 @@ public interface StripeAppender extends LiveLogReader {
     Future<Void> fence(StripeId stripe, Position fence);
 
     /**
-     * Checks whose live log the stripe's key is, by the mark inside the key ({@link LiveLogKeys#mark}). A key that belongs to another
-     * stripe is renamed, and then this stripe has no key. A key without a mark was made by an earlier version or by others. An empty one,
-     * or one that has the witness, is marked; any other is renamed too. Fails with {@link LiveLogException.Kind#WRONG_KEY} if the key is no
-     * stream.
+     * Verifies that the stripe's key is its own live log, by the mark inside the key ({@link LiveLogKeys#mark}). A key of another stripe is renamed, which
+     * leaves this stripe without a key. A key without a mark was made by an earlier version or by another program. Such a key gets the mark if it is empty or
+     * has the expected entry, and is renamed otherwise. Fails with {@link LiveLogException.Kind#WRONG_KEY} if the key is no stream.
      */
     Future<Displaced> prove(StripeId stripe, Witness witness);
 
     /** Makes the stripe's key if it isn't there; an existing one is left as it is. */
     Future<Void> create(StripeId stripe);
 
-    /** Looks at the ends of the stripe's key. They tell cheaply whether foreign entries may be in the key, or something may be missing. */
+    /** Reads the length and the two ends of the stripe's key. They show cheaply whether the key may have foreign entries, or may lack events. */
     Future<LiveLogCensus> census(StripeId stripe);
 
     /**
-     * Moves foreign entries from a page of the stripe to its quarantine ({@link LiveLogKeys#quarantine}). Each entry is copied and removed
-     * in one step.
+     * Moves foreign entries from a page of the stripe to its quarantine ({@link LiveLogKeys#quarantine}). Each entry is copied and removed in one step.
      *
-     * @param after only entries above this are looked at
+     * @param after only entries above this are examined
      * @param everything true if nothing there is the keeper's, whatever it looks like
-     * @param count greatest number of entries to look at, 1 to 1,000
+     * @param count greatest number of entries to examine, 1 to 1,000
      */
     Future<Quarantined> quarantine(StripeId stripe, Position after, boolean everything, int count);
 
     /**
-     * Puts the stripe's position back to {@code fence}. Redis refuses that once there was a higher entry. So the entries up to
-     * {@code through} are copied to a new key, some at a time, and then the new key takes the place of the old one. Entries above
-     * {@code through} must have been removed before. Fails with {@link LiveLogException.Kind#NOT_NOW} if others add some meanwhile.
+     * Lowers the last id of the stripe's key to {@code fence}. Redis refuses that once the key has had a higher entry. So the entries up to {@code through} are
+     * copied to a new key in batches, and the new key then replaces the old one. Entries above {@code through} must have been removed before. Fails with
+     * {@link LiveLogException.Kind#NOT_NOW} if other programs add entries meanwhile.
      */
     Future<Void> restorePosition(StripeId stripe, Position through, Position fence);
 
     /**
      * An entry that a stripe's key must have, unless the key is empty.
      *
-     * @param ordinal negative if none is known: then any key is believed
+     * @param ordinal negative if none is known: then any key is accepted
      */
     record Witness(Position entry, long ordinal) {
         public static final Witness NONE = new Witness(Position.ZERO, -1);
     }
 
     /**
-     * A key that stood in the place of a stripe's and was renamed.
+     * A key that had the name of a stripe's live log, and was renamed.
      *
      * @param to its new name; empty if there was no such key
      * @param mark mark of the stripe that it belongs to; empty if it has none
@@ -91,12 +89,12 @@ public interface StripeAppender extends LiveLogReader {
     }
 
     /**
-     * Result of a look for foreign entries.
+     * The result of a search for foreign entries.
      *
      * @param moved number of entries that were put to quarantine
      * @param highest the highest of them; {@link Position#ZERO} if there was none
-     * @param last the last entry looked at
-     * @param full true if there may be more behind it
+     * @param last the last entry examined
+     * @param full true if there may be more after it
      */
     record Quarantined(long moved, Position highest, Position last, boolean full) {}
 
@@ -105,10 +103,10 @@ public interface StripeAppender extends LiveLogReader {
         return "";
     }
 
-    /** Number of commands without an answer. */
+    /** Number of commands that await a response. */
     int inFlight();
 
-    /** Rough number of bytes that commands without an answer take on the wire. */
+    /** Rough size on the wire of the commands that await a response, in bytes. */
     long bytesInFlight();
 
     void close();

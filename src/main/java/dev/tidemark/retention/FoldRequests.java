@@ -7,10 +7,9 @@ import io.vertx.core.Future;
 /** Folds on request. Any thread; futures complete on the caller's context. */
 public interface FoldRequests {
     /**
-     * Seals up to the frontier, folds, and trims what retention wants gone.
+     * Seals events up to the frontier, folds them, and trims the events that exceed the bounds of retention.
      *
-     * @return the watermark afterwards, which is at least the frontier at the time of the request. Fails with a
-     *     {@link dev.tidemark.event.id.Problem}
+     * @return the watermark afterwards, which is at least the frontier at the time of the request. Fails with a {@link dev.tidemark.event.id.Problem}
      */
     Future<Position> foldNow(StreamName name);
 }

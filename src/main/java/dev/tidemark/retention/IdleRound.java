@@ -16,15 +16,15 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Lets young streams become idle when nobody has used them for a while, and opens idle ones whose time has come. Only streams that are awake
- * cost anything here. One event loop, but for {@link #changed}.
+ * Makes young streams idle when they have been unused for a while, and opens idle streams that are due. Only streams that are awake cost anything here. Runs on
+ * one event loop, except {@link #changed}.
  */
 public final class IdleRound {
     private static final Logger LOG = LoggerFactory.getLogger(IdleRound.class);
     private static final long BEAT_MS = 250;
     /** Time without use that is enough while the heap is short of room. */
     private static final long CROWDED_MS = 1_000;
-    /** Streams that are on their way to be idle at a time, and idle ones that are being opened. */
+    /** Most streams that are becoming idle at a time, and most idle streams that are being opened. */
     private static final int RESTS_MAX = 512;
 
     private static final int OPENINGS_MAX = 32;
@@ -34,10 +34,13 @@ public final class IdleRound {
         /** False if a stream must stay awake for now, whatever a fold would do. */
         boolean mayRest(KeeperStream stream);
 
-        /** Opens a stream, folds all its events, and gives W. */
+        /** Opens a stream, folds all its events, and returns the watermark. */
         Future<Position> foldAll(LiveStream stream);
 
-        /** Gives a direct stream a row if it may have one. Notes the end of a loss that no event follows, unless that is {@link Position#ZERO}. Waits until the fold has nothing under way. */
+        /**
+         * Creates a row for a direct stream that may have one. Stores the end of a loss that no event follows, unless that is {@link Position#ZERO}. Waits
+         * until the fold has nothing under way.
+         */
         Future<Void> prepare(LiveStream stream, Position lostThrough);
 
         /** True if Redis needn't keep the events that are archived now. */
@@ -45,7 +48,7 @@ public final class IdleRound {
 
         Position watermark(LiveStream stream);
 
-        /** Lets go of what the fold knows of a stream. */
+        /** Drops the fold's state of a stream. */
         void forget(LiveStream stream);
     }
 
@@ -57,9 +60,9 @@ public final class IdleRound {
     private final long idleMs;
     private final EventLoop loop;
     private final Clock clock;
-    /** The longest first. */
+    /** The streams that may become idle, the longest unused first. */
     private final Deque<Unused> unused = new ArrayDeque<>();
-    /** The streams in there, and those on their way to be idle. */
+    /** The streams in {@link #unused}, and those that are becoming idle. */
     private final Set<KeeperStream> known = new HashSet<>();
 
     private int resting;
@@ -76,7 +79,7 @@ public final class IdleRound {
         this.clock = clock;
     }
 
-    /** Tells of a stream that was found, created or woken. Any thread. */
+    /** Reports a stream that was found, created or woken. Any thread. */
     public void changed(KeeperStream stream) {
         if (stream.idling().mayBecomeIdle()) {
             loop.post(() -> {
@@ -141,7 +144,7 @@ public final class IdleRound {
                         archives.forget(stream);
                     }
                     again(stream);
-                    // Streams go in waves, which share their forces and the wake-ups of threads.
+                    // Streams become idle in waves, which share their fsyncs and the wake-ups of threads.
                     if (resting == RESTS_MAX / 4 || resting == 0) {
                         run();
                     }
@@ -167,7 +170,7 @@ public final class IdleRound {
         if (isFolded && stream.isYoung() && !archives.hasForGood(stream)) {
             return Future.succeededFuture(false);
         }
-        // Also a fold without events proves that the archive is still there.
+        // Even a fold without events verifies that the archive is still there.
         return archives.foldAll(stream).compose(folded -> {
             Position lostThrough = stream.losses.atEnd();
             if (lostThrough.equals(Position.ZERO) && stream.isYoung() && !archives.hasForGood(stream)) {

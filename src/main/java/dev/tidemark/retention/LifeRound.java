@@ -19,7 +19,7 @@ import java.util.function.BooleanSupplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Has streams looked at when their lifetimes may be over. Streams without a lifetime cost nothing here. One event loop, but for {@link #changed}. */
+/** Schedules the checks that finish or expire streams. Streams without a lifetime cost nothing here. Runs on one event loop, except {@link #changed}. */
 public final class LifeRound {
 
     private static final Logger LOG = LoggerFactory.getLogger(LifeRound.class);
@@ -27,10 +27,10 @@ public final class LifeRound {
     /** Longest pause, because the clock may jump, and because outages must be seen. */
     private static final long BEAT_MS = 500;
 
-    /** A process that has stood still for so long has had an outage. */
+    /** A pause of the process that lasts this long counts as an outage. */
     private static final long STILL_NS = 5_000_000_000L;
 
-    /** Pause after a look that changed nothing, and after one that failed. */
+    /** Pause after a check that changed nothing, and after one that failed. */
     private static final long AGAIN_MS = 100;
 
     private static final long RETRY_MS = 2_000;
@@ -65,7 +65,7 @@ public final class LifeRound {
         writableSinceMs = clock.wallMs();
     }
 
-    /** Tells of a stream that was found, created, changed or deleted. Any thread. */
+    /** Reports a stream that was found, created, changed or deleted. Any thread. */
     public void changed(KeeperStream stream) {
         if (stream.life.mayEnd()) {
             loop.post(() -> {

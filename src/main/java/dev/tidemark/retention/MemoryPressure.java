@@ -7,11 +7,11 @@ import dev.tidemark.runtime.Clock;
 import java.util.function.LongSupplier;
 
 /**
- * Shrinks the windows when Redis is too full: folded events are trimmed, oldest first over all streams, whatever the windows say. Nobody
- * knows beforehand how much that frees. So one bound for all streams moves from the oldest live event towards now, a part of the way at
- * each look, until Redis has room again. If nothing old is left to trim, or too little time, acceptance windows end early for the streams
- * that hold most, so that their events can be folded and trimmed too. If the disk of our own Redis is short, all folded events
- * are trimmed in one step, so that Redis needs to write its files anew only once. One thread makes the looks; any thread may call the rest.
+ * Shrinks the windows when Redis is too full: folded events are trimmed, oldest first over all streams, whatever the windows say. The amount that this frees
+ * isn't known beforehand. So one bound for all streams moves from the oldest live event towards now, a part of the way at each check, until Redis has room
+ * again. If nothing old is left to trim, or too little time, acceptance windows end early for the streams that hold most, so that their events can be folded
+ * and trimmed too. If the disk of our own Redis is short, all folded events are trimmed in one step, so that Redis needs to rewrite its files only once. One
+ * thread runs the checks; any thread may call the other methods.
  */
 public final class MemoryPressure implements TrimBounds {
     /** Share of the mark at which pressure ends. Below 1, so that pressure doesn't come and go with every event. */
@@ -53,11 +53,11 @@ public final class MemoryPressure implements TrimBounds {
         }
     }
 
-    /** Gets the result of each look, for the keepers that append to Redis. */
+    /** Receives the result of each check, for the keepers that append to Redis. */
     @FunctionalInterface
     public interface Room {
         /**
-         * Takes the room that is left.
+         * Reports the room that is left.
          *
          * @param leftBytes bytes until Redis is nearly full; {@link Long#MAX_VALUE} without a limit
          * @param provisionalBytesMax bytes that the provisional events of one stripe may take; {@link Long#MAX_VALUE} if they may stay
@@ -67,7 +67,7 @@ public final class MemoryPressure implements TrimBounds {
 
     private long refusals;
 
-    /** True if appends have waited between the last two looks. */
+    /** True if appends have waited between the last two checks. */
     boolean isAwaited;
 
     /** @param highPercent {@code redis.memory_high} */
@@ -98,13 +98,13 @@ public final class MemoryPressure implements TrimBounds {
         return on || disk != DiskPressure.NONE;
     }
 
-    /** Takes the result of a look at the disk. The bound moves only then, so that a busy stream isn't trimmed for each event. */
+    /** Records the result of a check of the disk. The bound moves only then, so that a busy stream isn't trimmed for each event. */
     public void diskIs(DiskPressure pressure) {
         diskCutMs = clock.wallMs();
         disk = pressure;
     }
 
-    /** The use of Redis's memory at the last look. */
+    /** The use of Redis's memory at the last check. */
     public Usage usage() {
         return usage;
     }
@@ -115,10 +115,9 @@ public final class MemoryPressure implements TrimBounds {
     }
 
     /**
-     * Takes the present use of Redis's memory.
+     * Updates the pressure from the present use of Redis's memory.
      *
-     * @param oldest gives the time of the oldest event that is folded and live, {@link Long#MAX_VALUE} if there is none; asked only under
-     *     pressure
+     * @param oldest supplies the time of the oldest event that is folded and live, {@link Long#MAX_VALUE} if there is none; asked only under pressure
      */
     void look(Usage usage, LongSupplier oldest) {
         isAwaited = usage.waits() > this.usage.waits();

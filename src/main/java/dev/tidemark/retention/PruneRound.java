@@ -20,16 +20,16 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Decides which archives may hold too much, and has the fold prune them, one after the other. Files go for good when the stream's limits want
- * that. They only leave the local disk when they are old and the tier has them; readers get their events from there. An archive is looked at
- * when its stream has other settings or a new W, S or cut, or when its oldest file has become too old. So all others cost next to nothing, however many
+ * Decides which archives may hold too much, and asks the fold to prune them, one after the other. Files are deleted permanently when the stream's limits
+ * require that. Old files that the tier has only leave the local disk; readers then get their events from the tier. An archive is checked when its stream has
+ * other settings or a new watermark, safe mark or cut, or when its oldest file has become too old. So all other archives cost next to nothing, however many
  * there are. Streams needn't be open. One thread.
  */
 final class PruneRound {
     private static final Logger LOG = LoggerFactory.getLogger(PruneRound.class);
     private static final long RETRY_MS = 30_000;
 
-    /** Rounds after which the looks at idle streams are dropped. */
+    /** Number of rounds after which the entries of idle streams are dropped. */
     private static final int TIDY_ROUNDS = 10;
 
     private final Folds folds;
@@ -41,9 +41,9 @@ final class PruneRound {
     private boolean running;
 
     /**
-     * The state of a stream at the last look.
+     * The state of a stream at its last check.
      *
-     * @param nextMs time of the next look if nothing changes until then, Unix milliseconds
+     * @param nextMs time of the next check if nothing changes until then, Unix milliseconds
      */
     private record Look(
             LiveStream stream,
@@ -55,7 +55,7 @@ final class PruneRound {
 
     /**
      * @param folds completes futures on the round's own thread
-     * @param overdue the same; see {@link RetentionVerticle}
+     * @param overdue also completes futures on that thread; see {@link RetentionVerticle}
      */
     PruneRound(Folds folds, TierRules tier, Function<LiveStream, Future<Long>> overdue, Clock clock) {
         this.overdue = overdue;
@@ -69,7 +69,7 @@ final class PruneRound {
         return !running && clock.trouble().isEmpty();
     }
 
-    /** Looks at those of some archives that may have to be pruned. Does nothing unless the round {@link #isReady}. */
+    /** Prunes those of the streams' archives that are due. Does nothing unless the round {@link #isReady}. */
     void run(Collection<? extends LiveStream> streams) {
         if (!isReady()) {
             return;

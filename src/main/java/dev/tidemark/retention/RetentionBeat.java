@@ -16,15 +16,14 @@ final class RetentionBeat {
     /** Size at which sealed events are folded at once. */
     private static final long SEALED_BYTES = 1 << 20;
     /**
-     * Events of adopted streams may wait longer if many streams wait: on average there is one fold in so many milliseconds. Redis still has
-     * the events, and the adopter asks for a fold before that ends. With thousands of keys that change now and then, rare folds are what
-     * keeps the server at rest.
+     * Events of adopted streams may wait longer if many streams wait: on average there is one fold in so many milliseconds. Redis still has the events, and the
+     * adopter asks for a fold before that ends. With thousands of keys that change now and then, rare folds are what keeps the server's load low.
      */
     private static final long ADOPTED_FOLD_MS = 20;
 
     private static final int ADOPTED_LAG_FACTOR_MAX = 30;
 
-    /** With more streams than this, trims by age are collected. Else each event that grows old could cost a trim of its own. */
+    /** With more streams than this, trims by age are batched. Else each event that grows old could cost a trim of its own. */
     private static final int MANY_STREAMS = 1_000;
 
     private static final long AGE_SLACK_MS_MAX = 60_000;
@@ -33,7 +32,7 @@ final class RetentionBeat {
     private final SafeMark safe;
     private final Clock clock;
     private final long foldLagMsMax;
-    /** Time that a fold may wait for its force. */
+    /** Time that a fold may wait for its fsync. */
     volatile long forceMs;
 
     private final BooleanSupplier foldsAtOnce;
@@ -100,10 +99,7 @@ final class RetentionBeat {
         return memory.isOpen() ? memory.oldestSealedMsAfter(status.watermark()) : Long.MAX_VALUE;
     }
 
-    /**
-     * Time of the next look at a stream of which nothing is due now, if nothing changes until then. Unix milliseconds, or
-     * {@link Long#MAX_VALUE}.
-     */
+    /** Time of the next check of a stream that has nothing due now, if nothing changes until then. Unix milliseconds, or {@link Long#MAX_VALUE}. */
     long nextLookMs(LiveStream stream, FoldStatus status) {
         long next = Long.MAX_VALUE;
         for (int i = 0; i < stream.stripes(); i++) {
@@ -144,7 +140,7 @@ final class RetentionBeat {
         return Math.min(lagMs - forceMs, stream.settings().liveMaxAgeMs());
     }
 
-    /** True unless the tier lacks the oldest event of the live log: then nothing can be trimmed before S moves. */
+    /** True unless the tier lacks the oldest event of the live log: then nothing can be trimmed before the safe mark moves. */
     private boolean isSafe(LiveStream stream, FoldStatus status) {
         return !status.firstLive().isAfter(safe.of(stream.id()));
     }

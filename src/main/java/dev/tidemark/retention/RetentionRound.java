@@ -19,18 +19,18 @@ import java.util.PriorityQueue;
 import java.util.Set;
 
 /**
- * One round over the streams that have changed or whose time has come. Folds what is due, and notes when to look again. So a round costs
- * only as much as there is to do, however many streams there are. One thread.
+ * One round over the streams that have changed or are due for a check. Requests the folds that are due, and schedules each stream's next check. So a round's
+ * cost depends only on the work to do, however many streams there are. One thread.
  */
 final class RetentionRound {
-    /** Longest time until a stream is looked at again, because the wall clock may be set meanwhile. */
+    /** Longest time until a stream is checked again, because the wall clock may be set meanwhile. */
     static final long LOOK_MS_MAX = 30_000;
-    /** Time until the next look at a stream whose fold has failed, and isn't to be tried again at once. */
+    /** Time until the next check of a stream whose fold has failed, and isn't to be tried again at once. */
     static final long BACKOFF_LOOK_MS = 200;
 
     /**
-     * Time until the next look at a stream whose trim has removed nothing. The fold trims older events in steps, so a live log may stay a
-     * little above its window until more events come.
+     * Time until the next check of a stream whose trim has removed nothing. The fold trims older events in steps, so a live log may stay a little above its
+     * window until more events come.
      */
     static final long IN_VAIN_LOOK_MS = 5_000;
 
@@ -43,12 +43,12 @@ final class RetentionRound {
     /** Streams that wait for the fold, the longest first. */
     private final Set<Watch> asked = new LinkedHashSet<>();
 
-    /** Any thread reads. */
+    /** The number of streams that wait for the fold, and since when the first one waits. Read by any thread. */
     private volatile Backlog backlog = new Backlog(0, 0);
 
     private record Backlog(int streams, long sinceNs) {}
 
-    /** The streams for which the round waits for something. */
+    /** The streams that have a scheduled check, a requested fold, or events to fold. */
     private final Map<LiveStream, Watch> watches = new HashMap<>();
     /** Number of streams with something to fold. */
     private int waiting;
@@ -56,7 +56,7 @@ final class RetentionRound {
     /** All that the round knows of a stream. */
     private static final class Watch {
         final LiveStream stream;
-        /** True if the stream is to be looked at, and the one time for that. */
+        /** True if a check of the stream is scheduled, and the time of that check. */
         boolean hasLook;
 
         long lookAtNs;
@@ -69,7 +69,7 @@ final class RetentionRound {
         boolean isUrgent;
         /** Time in the id of the oldest event to fold; {@link Long#MAX_VALUE} if there is none. */
         long oldestMs = Long.MAX_VALUE;
-        /** Time when that event was first seen. Its id doesn't tell the age, because it may be ahead of a wall clock that was set back. */
+        /** Time when that event was first seen. Its id doesn't show the age, because it may be ahead of a wall clock that was set back. */
         long seenNs;
 
         Watch(LiveStream stream) {
@@ -77,7 +77,7 @@ final class RetentionRound {
         }
     }
 
-    /** Looks in the order of their times. A look counts only if its watch still has this time. */
+    /** The scheduled checks, in the order of their times. A check counts only if its watch still has this time. */
     private final PriorityQueue<Look> order = new PriorityQueue<>(Comparator.comparingLong(Look::atNs));
 
     private record Look(Watch watch, long atNs) {}
@@ -89,7 +89,7 @@ final class RetentionRound {
         this.clock = clock;
     }
 
-    /** Sets the one time at which a stream is to be looked at: {@code delayMs} from now. */
+    /** Schedules a stream's check for {@code delayMs} from now, replacing any scheduled one. */
     void lookIn(LiveStream stream, long delayMs) {
         lookIn(watch(stream), delayMs);
     }
@@ -121,16 +121,16 @@ final class RetentionRound {
         return due;
     }
 
-    /** Number of streams that will be looked at, even if nothing changes in them. */
+    /** Number of streams that will be checked, even if nothing changes in them. */
     int looksAhead() {
         return (int) watches.values().stream().filter(watch -> watch.hasLook).count();
     }
 
     /**
-     * Looks at the streams whose time has come, and at others.
+     * Checks the streams that are due, and those that have changed.
      *
      * @param changed streams in which something has changed
-     * @return true if there was any stream to look at
+     * @return true if there was any stream to check
      */
     @CanIgnoreReturnValue
     boolean run(Collection<LiveStream> changed) {
@@ -207,14 +207,14 @@ final class RetentionRound {
         }
     }
 
-    /** Keeps a look that comes sooner. Otherwise each append to a busy stream would add one to {@link #order}. */
+    /** Schedules a check, unless an earlier one is scheduled. Otherwise each append to a busy stream would add an entry to {@link #order}. */
     private void lookWithin(Watch watch, long delayMs) {
         if (!watch.hasLook || watch.lookAtNs - clock.monotonicNs() > (delayMs + 1) * 1_000_000) {
             lookIn(watch, delayMs);
         }
     }
 
-    /** True if a fold has changed nothing, and the next look would only ask for the same trim again. */
+    /** True if a fold has changed nothing, and the next check would only ask for the same trim again. */
     private boolean wasInVain(LiveStream stream, FoldStatus before, long lastOrdinal) {
         FoldStatus now = folds.status(stream);
         return now.retryAtNs() == 0

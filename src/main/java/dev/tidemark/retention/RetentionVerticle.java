@@ -20,25 +20,25 @@ import java.util.function.Function;
 import java.util.function.Supplier;
 
 /**
- * The beat of retention. Looks a few times a second at the streams that have changed or whose time has come, and asks the fold for what is
- * due. Never trims or prunes itself.
+ * Drives retention. A few times a second, checks the streams that have changed or are due, and asks the fold for the work that is due. Never trims or prunes by
+ * itself.
  */
 public final class RetentionVerticle extends VerticleBase implements FoldRequests {
     private static final long BEAT_MS = 100;
-    /** The beat while nothing changes and no time comes, so that a server without load is woken seldom. New work is seen that much later. */
+    /** The tick interval while nothing changes and nothing is due, so that a server without load is seldom woken. New work is seen that much later. */
     private static final long BEAT_MS_MAX = 250;
-    /** The beat if trims wait for the tier. A live log is far above its window then anyway, and each trim is a write to Redis. */
+    /** The tick interval if trims wait for the tier. A live log is far above its window then anyway, and each trim is a write to Redis. */
     private static final long BEAT_MS_TIER = 500;
     /** Interval at which Redis is asked how full it is. */
     private static final long MEMORY_LOOK_MS = 500;
-    /** The same while Redis has no limit, and so is never full. */
+    /** The interval of that poll while Redis has no memory limit, and so is never full. */
     private static final long MEMORY_LOOK_MS_UNLIMITED = 2_000;
-    /** Interval at which archives are looked at that may hold too much. */
+    /** Interval at which archives that may hold too much are checked. */
     private static final long PRUNE_MS = 2_000;
-    /** Number of closed streams that one look opens in order to trim them. */
+    /** Number of closed streams that one check opens in order to trim them. */
     private static final int CLOSED_A_LOOK = 8;
 
-    /** Time until changes are taken again, for each stream that had one. So thousands of busy streams aren't looked at with each beat. */
+    /** Pause before changes are collected again, for each stream that had one. So thousands of busy streams aren't checked at every tick. */
     private static final long CHANGE_LOOK_NS = 500_000;
 
     private static final long CHANGES_NS_MAX = 2_000_000_000;
@@ -59,7 +59,7 @@ public final class RetentionVerticle extends VerticleBase implements FoldRequest
 
     /**
      * @param pressure decides, together with the windows, which events stay in live logs
-     * @param overdue erases the events that a long file keeps beyond {@code archive_max_age}, and gives the time at which more are due
+     * @param overdue erases the events that a long file keeps beyond {@code archive_max_age}, and returns the time at which more are due
      * @param endangered true while events that aren't folded could be lost with a single machine; then they are folded at once
      * @param redisMemory asks Redis how full it is; completes on the caller's context
      * @param visitsMax most unchanged streams in a round of pruning, or of making room in Redis
@@ -166,7 +166,7 @@ public final class RetentionVerticle extends VerticleBase implements FoldRequest
         return oldestMs;
     }
 
-    /** The bounds of a full Redis move for all streams. Those with new events come with the beat. */
+    /** Checks streams that haven't changed, because the bounds of a full Redis move for all streams. The tick checks those with new events. */
     private void lookAtUnchanged() {
         int closed = 0;
         List<LiveStream> open = new ArrayList<>();
@@ -180,7 +180,7 @@ public final class RetentionVerticle extends VerticleBase implements FoldRequest
         round.run(open);
     }
 
-    /** Makes folds due earlier, because they wait so long for a shared force. Any thread. */
+    /** Makes folds due earlier by the time that they wait for a shared fsync. Any thread. */
     public void foldEarlierBy(long ms) {
         beat.forceMs = ms;
     }
@@ -190,12 +190,12 @@ public final class RetentionVerticle extends VerticleBase implements FoldRequest
         return round.warning();
     }
 
-    /** Looks at a stream after a while. A stream that nobody has opened is then opened, folded and trimmed. Any thread. */
+    /** Checks a stream after a delay. A closed stream is then opened, folded and trimmed. Any thread. */
     public void lookIn(LiveStream stream, long delayMs) {
         context.runOnContext(nothing -> round.lookIn(stream, delayMs));
     }
 
-    /** Trims what only waited for the tier. Call this when S has moved. Any thread. */
+    /** Trims the events that only waited for the tier. Call this when the safe mark has moved. Any thread. */
     public void copied(LiveStream stream) {
         if (!folds.status(stream).firstLive().equals(Position.ZERO)) {
             lookIn(stream, 0);

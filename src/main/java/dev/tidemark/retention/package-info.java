@@ -1,4 +1,4 @@
-/** Windows and beats: decides how much stays in the live log and asks {@code fold}; never trims itself. */
+/** Windows and schedules: decides how much stays in the live log, and asks {@code fold} to do the work; never trims by itself. */
 @NullMarked
 @CheckReturnValue
 package dev.tidemark.retention;

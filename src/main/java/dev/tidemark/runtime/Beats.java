@@ -6,8 +6,8 @@ import io.vertx.core.internal.ContextInternal;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Timers for work that is done again and again. They fire at whole multiples of their periods, so those of one event loop fire together.
- * Waking a thread costs more than most of this work does, and a node has all these timers once for each shard.
+ * Timers for recurring work. They fire at whole multiples of their periods, so those of one event loop fire together. Waking a thread costs more than most of
+ * this work, and a node has all these timers once for each shard.
  */
 public final class Beats {
     private Beats() {}

@@ -5,7 +5,7 @@ import io.vertx.core.Promise;
 import io.vertx.core.Vertx;
 import io.vertx.core.internal.ContextInternal;
 
-/** Gives promises whose futures complete on the caller's context. */
+/** Creates promises whose futures complete on the caller's context. */
 public interface CallerContext {
     /** A promise whose future completes on the present caller's context. */
     <T> Promise<T> promise();

@@ -29,16 +29,16 @@ public final class CheckedClock implements Clock {
 
     static final long JUMP_MS = 10_000;
     static final long BELIEVED_AFTER_MS = 60_000;
-    /** Greatest drift between the machine's clock and uptime before their difference is noted anew. */
+    /** Greatest drift between the machine's clock and uptime before their difference is recorded again. */
     private static final long DRIFT_MS = 500;
-    /** Longest time between two looks at one jump. After a longer time it counts as a new jump. */
+    /** Longest time between two observations of one jump. After a longer time, the jump counts as a new one. */
     private static final long UNSEEN_MS_MAX = 5_000;
 
     private final Clock machine;
 
     // Wall clock minus uptime: the same until somebody sets the clock. Written under the lock, read by any thread.
     private volatile long offsetMs;
-    /** True if the machine's clock was believed at the last close look. */
+    /** True if the machine's clock was believed at the last full check. */
     private volatile boolean believed;
 
     // Guarded by this object.

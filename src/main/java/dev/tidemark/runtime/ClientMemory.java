@@ -15,15 +15,15 @@ import java.util.function.Function;
 import java.util.function.Supplier;
 
 /**
- * The one budget for the memory that a process holds for its readers and consumers. Appends, folds and health never wait for it: the rest of
- * the heap is theirs. Any thread.
+ * The one budget for the memory that a process holds for its readers and consumers. Appends, folds and health never wait for it: they use the rest of the heap.
+ * Any thread.
  *
- * <p>Work reserves room before it allocates, and waits its turn if there is none. Caches are dropped for it. The receiver of the work's
- * result counts what it keeps in a {@link Lease} of its own, and then the reservation ends.
+ * <p>Work reserves room before it allocates, and queues if there is none. Caches are dropped to make room. The receiver of the work's result counts what it
+ * keeps in a {@link Lease} of its own, and then the reservation ends.
  *
- * <p>Waiting can't deadlock. Work that has a reservation never waits for a second one. A reader that keeps something between two pages
- * names those bytes when it waits. All other memory is either lasting, or is freed by work that ends and by clients that read or are cut
- * off. Once little of that is left, a waiter goes ahead even if it doesn't fit.
+ * <p>Waiting can't deadlock. Work that has a reservation never waits for a second one. A reader that keeps something between two pages names those bytes when
+ * it waits. All other memory is either lasting, or is freed by work that ends and by clients that read or are cut off. Once little of that is left, a waiter
+ * goes ahead even if it doesn't fit.
  */
 @SuppressWarnings("EnumOrdinal") // the accounts by kind are an array, so that counting allocates nothing
 public final class ClientMemory {
@@ -35,7 +35,7 @@ public final class ClientMemory {
     private static final int DRAINED_PART = 8;
     /** Divisor of the budget: a lease above one such part is large. Large leases together get half, so small requests pass them. */
     private static final int LARGE_PART = 12;
-    /** Time for which a request must have waited, or within which one was refused, before the memory counts as wanted. */
+    /** The memory counts as under pressure once a request has waited this long, or if one was refused within this time. */
     private static final long WANTED_NS = 1_000_000_000;
 
     /** A budget without a limit, for parts that run outside a server. */
@@ -61,7 +61,7 @@ public final class ClientMemory {
     public final ReadLane search;
     public final ReadLane liveLog;
     public final ReadLane tier;
-    /** The same for long lists of ids on their way into a journal, so that no acknowledgement waits for a reader. */
+    /** The reserve for long lists of ids on their way into a journal, so that no acknowledgement waits for a reader. */
     public final ReadLane journal;
 
     /** Number of clients that were disconnected for their memory. */
@@ -102,7 +102,7 @@ public final class ClientMemory {
         }
     }
 
-    /** @param loops gives the loop on which a caller goes on after a wait */
+    /** @param loops supplies the loop on which a caller continues after a wait */
     public ClientMemory(long bytesMax, long eventBytesMax, EventLoop.Current loops, Clock clock) {
         this.bytesMax = bytesMax;
         this.eventBytes = eventBytesMax;
@@ -131,7 +131,7 @@ public final class ClientMemory {
         return pageBytes(jsonBytes, 1);
     }
 
-    /** The same for a page that is merged from the pages of several members. */
+    /** Like {@link #pageBytes(long)}, for a page that is merged from the pages of several members. */
     public long pageBytes(long jsonBytes, int members) {
         return Math.min(2 * jsonBytes + (1 + members) * eventBytes, bytesMax / 2);
     }
@@ -158,8 +158,8 @@ public final class ClientMemory {
     }
 
     /**
-     * Runs work that learns its size on the way, and calls {@link Lease#need} before each step. If room is lacking, the work is dropped, and
-     * begins anew once there is room for all of it. So it never waits while it holds memory.
+     * Runs work that learns its size as it goes, and calls {@link Lease#need} before each step. If room is lacking, the work is dropped, and restarts once
+     * there is room for all of it. So the work never waits while holding memory.
      *
      * @param mostBytes the most that the work may need
      */
@@ -236,7 +236,7 @@ public final class ClientMemory {
         return true;
     }
 
-    /** Counts a request that finds no room, and gives its error. */
+    /** Counts a request that finds no room, and returns its error. */
     public synchronized Problem refusal(MemoryUse use) {
         refusals++;
         refusedNs = clock.monotonicNs();
@@ -294,7 +294,7 @@ public final class ClientMemory {
         return isLarge(bytes) && others > 0 && others + bytes > bytesMax / 2;
     }
 
-    /** Lets waiters go on, in their order. Drops caches if room is still lacking. */
+    /** Grants room to waiters, in their order. Drops caches if room is still lacking. */
     private void grant() {
         if (waiters.isEmpty() && used <= bytesMax) {
             return;
@@ -334,7 +334,7 @@ public final class ClientMemory {
         return bytes(MemoryUse.RESPONSES) + bytes(MemoryUse.OUTPUT) > bytesMax;
     }
 
-    /** True if requests suffer from the shortage, so that clients that have stopped reading must go. */
+    /** True if requests suffer from the shortage, so that clients that have stopped reading must be disconnected. */
     public synchronized boolean isWanted() {
         long nowNs = clock.monotonicNs();
         return isOverdrawn()

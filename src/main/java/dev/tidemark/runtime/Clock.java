@@ -31,7 +31,7 @@ public interface Clock {
         return "";
     }
 
-    /** The clock of the machine. Only here the JDK is asked for the time. */
+    /** The machine's clock. No other code reads the time from the JDK. */
     Clock MACHINE = new Clock() {
         @Override
         public long wallMs() {

@@ -3,8 +3,7 @@ package dev.tidemark.runtime;
 import java.util.concurrent.atomic.LongAdder;
 
 /**
- * Counts durations by their size, for {@code /metrics}. To count one costs a few nanoseconds, because nothing is computed before somebody
- * reads. Any thread.
+ * Counts durations by their size, for {@code /metrics}. Counting one costs a few nanoseconds, because nothing is computed before somebody reads. Any thread.
  */
 public final class DurationHistogram {
     /** Greatest duration of each bucket in nanoseconds, from 10 µs to a minute. One more bucket takes what is longer. */
@@ -61,7 +60,7 @@ public final class DurationHistogram {
         return bounds;
     }
 
-    /** Adds the number of durations in each bucket to {@code totals}, which has a place for each. */
+    /** Adds the number of durations in each bucket to {@code totals}, which has an element for each. */
     public void addCountsTo(long[] totals) {
         for (int i = 0; i < counts.length; i++) {
             totals[i] += counts[i].sum();

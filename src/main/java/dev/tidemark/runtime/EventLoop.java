@@ -6,7 +6,7 @@ import com.google.errorprone.annotations.CanIgnoreReturnValue;
 public interface EventLoop {
     void post(Runnable task);
 
-    /** Posts a step of long work. The loop looks at its sockets before the step. */
+    /** Posts a step of long work. The loop polls its sockets before the step. */
     default void postInTurn(Runnable task) {
         post(task);
     }

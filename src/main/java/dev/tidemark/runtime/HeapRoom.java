@@ -1,8 +1,8 @@
 package dev.tidemark.runtime;
 
 /**
- * Tells a large array that finds no room from an exhausted heap. A heap may lack that much side by side although half of it is free. Then
- * only the request that needs the array fails, and everything else goes on.
+ * Distinguishes the failed allocation of one large array from an exhausted heap. A heap may lack that much contiguous space although half of it is free. Then
+ * only the request that needs the array fails, and everything else continues.
  */
 public final class HeapRoom {
     private static final int LARGE_BYTES = 1 << 20;

@@ -4,8 +4,8 @@ import java.util.concurrent.locks.ReentrantLock;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A reentrant lock that workers keep during I/O. A simulation can hold a job at {@link Points} while the job has such a lock. It can't do so
- * inside {@code synchronized}, because the JVM would then decide which thread goes on.
+ * A reentrant lock that workers keep during I/O. A simulation can hold a job at {@link Points} while the job has such a lock. It can't do so inside
+ * {@code synchronized}, because the JVM would then decide which thread continues.
  */
 public final class JobLock {
     private static final class Owned extends ReentrantLock {

@@ -46,7 +46,7 @@ public final class Lease {
         return allBytes <= bytes || memory.tryGrow(this, allBytes);
     }
 
-    /** Grows to at least this size, or throws so that {@link ClientMemory#collect} begins anew. */
+    /** Grows to at least this size, or throws so that {@link ClientMemory#collect} restarts the work. */
     public void need(long allBytes) {
         if (isAssured) {
             hold(Math.max(bytes, allBytes));

@@ -7,8 +7,8 @@ import java.util.Queue;
 import java.util.concurrent.TimeUnit;
 
 /**
- * The long work of one event loop, in steps. Between two steps, the loop looks at its sockets and runs its other tasks. So a client with a
- * small request waits for one step, however many others wait for theirs. Owned by the loop.
+ * Runs the long work of one event loop in time slices. Between two steps, the loop polls its sockets and runs its other tasks. So a client with a small request
+ * waits for only one step, however many other steps are queued. Owned by the loop.
  */
 final class LoopTurns {
     private static final FastThreadLocal<LoopTurns> HERE = new FastThreadLocal<>() {
@@ -23,7 +23,7 @@ final class LoopTurns {
 
     private LoopTurns() {}
 
-    /** Runs a step when those before it have had their turns. Any thread. */
+    /** Queues a step, which runs after all earlier ones. Any thread. */
     static void add(EventExecutor loop, Runnable step) {
         if (loop.inEventLoop()) {
             HERE.get().take(loop, step);
@@ -39,7 +39,7 @@ final class LoopTurns {
         }
     }
 
-    /** A task that is scheduled runs after the next look at the sockets. An ordinary one would run before that. */
+    /** Uses a scheduled task, which runs after the next poll of the sockets. An ordinary task would run before that poll. */
     private void schedule(EventExecutor loop) {
         var unused = loop.schedule(() -> run(loop), 0, TimeUnit.NANOSECONDS);
     }

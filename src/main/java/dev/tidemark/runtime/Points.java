@@ -3,7 +3,7 @@ package dev.tidemark.runtime;
 import java.lang.ref.Reference;
 
 /**
- * The places inside a blocking job at which a simulation may hold the job, so that other tasks overtake it. Put a point where a job reads or
+ * Yield points: the spots inside a blocking job at which a simulation may suspend the job, so that other tasks overtake it. Put a point where a job reads or
  * writes something that another thread may change. On a server's threads, a point does nothing.
  */
 public final class Points {
@@ -27,7 +27,7 @@ public final class Points {
         }
     }
 
-    /** Takes each weak or soft reference whose clearing changes the work that follows, so that a seed decides when that happens. */
+    /** Registers a weak or soft reference whose clearing changes the work that follows, so that a seed decides when it is cleared. */
     public static <R extends Reference<?>> R weak(R reference) {
         if (Thread.currentThread() instanceof Observer observer) {
             observer.keep(reference);

@@ -35,7 +35,7 @@ public final class ReadLane {
     }
 
     /**
-     * Runs a read in its turn.
+     * Runs a read once the lane has room for it.
      *
      * @param bytes the most that the read allocates. Two reads may always run, so that a single slow one doesn't stop all
      * @param hanging makes the failure for storage that hangs

@@ -46,7 +46,7 @@ public final class RemovalLog {
 
     /** The removals of one kind since its last line. */
     private static final class Sum {
-        /** Beyond {@link #NAMES_MAX}, a stream takes the place of the last one, if it has lost more. */
+        /** The amount of each stream. Beyond {@link #NAMES_MAX}, a stream replaces the last added one if it has lost more. */
         final Map<String, Long> amounts = new HashMap<>();
 
         String lastName = "";
@@ -136,7 +136,7 @@ public final class RemovalLog {
                 .limit(NAMES_SHOWN)
                 .map(one -> "'" + one.getKey() + "'" + (showsAmounts ? " (" + one.getValue() + ")" : ""))
                 .collect(Collectors.joining(", "));
-        // A stream without a place in the sum may count more than once.
+        // A stream that isn't listed in the sum may count more than once.
         String some = (sum.unnamed > 0 && showsAmounts ? "up to " : "") + counted(streams, "stream");
         LOG.info(
                 "{}: {}{}",

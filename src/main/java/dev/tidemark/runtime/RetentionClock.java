@@ -35,7 +35,7 @@ public final class RetentionClock implements Clock {
     private final Clock clock;
     private final long pauseMsMax;
 
-    // Written by the thread of the beats.
+    // Written by the one thread that follows the clock.
     /** The believed time minus uptime. */
     private volatile long offsetMs;
     /** Uptime at which the first minute of work with a possible time ends. */

@@ -13,7 +13,7 @@ import org.jspecify.annotations.Nullable;
  * the same way as a running server. Any thread.
  */
 public final class StartSteps {
-    /** Longest time for which a stop waits for a start under way. */
+    /** Longest time for which a stop waits for a start that is under way. */
     private static final long START_DECIDED_MS = 20_000;
 
     private final Vertx vertx;
@@ -45,7 +45,7 @@ public final class StartSteps {
         return step;
     }
 
-    /** Notes how something is undone that was just made. */
+    /** Registers the step that undoes something which was just created. */
     public void undoBy(Supplier<Future<?>> undoing) {
         undo.push(undoing);
     }

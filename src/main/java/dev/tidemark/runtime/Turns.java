@@ -6,7 +6,7 @@ import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Supplier;
 
-/** Runs the tasks of each key one after the other. Any thread; futures complete on the caller's context. */
+/** Runs the tasks of each key one at a time, like an asynchronous lock per key. Any thread; futures complete on the caller's context. */
 public final class Turns<K> {
     private final CallerContext callers;
     /** The last task that is under way, by key. */

@@ -13,7 +13,7 @@ import java.util.concurrent.ConcurrentHashMap;
  */
 public final class VertxLoops implements EventLoop.Current {
     private final Vertx vertx;
-    /** No thread local: the threads would keep the loops of every shard that was ever here. */
+    /** Not a thread local, because the threads would then keep the loops of every shard that ever ran here. */
     private final Map<EventExecutor, EventLoop> loops = new ConcurrentHashMap<>();
 
     public VertxLoops(Vertx vertx) {
@@ -30,8 +30,8 @@ public final class VertxLoops implements EventLoop.Current {
     }
 
     /**
-     * Runs a step of long work on the context's event loop, in turn with the steps of all others. The loop looks at its sockets before each
-     * step. Tasks that are queued in the usual way all run before that, for up to 100 ms, and would keep all clients waiting.
+     * Runs a step of long work on the context's event loop, in time slices shared with all other such work. The loop polls its sockets before each step.
+     * Ordinary queued tasks all run before that poll, for up to 100 ms, and would keep all clients waiting.
      */
     public static void inTurn(Context context, Runnable step) {
         ContextInternal there = (ContextInternal) context;

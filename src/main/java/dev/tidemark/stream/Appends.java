@@ -9,7 +9,7 @@ import io.vertx.core.Future;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** Takes appends to the keeper that owns the stripe. Any thread; futures complete on the caller's context. */
+/** Passes appends to the keeper that owns the stripe. Any thread; futures complete on the caller's context. */
 public interface Appends {
     /**
      * Mints ids and appends the events, all or nothing; completes when Redis has acknowledged them. Requests of one caller to one
@@ -31,7 +31,7 @@ public interface Appends {
             @Nullable ExpectedEnd expectedEnd,
             WriterOrder order);
 
-    /** The same without demands on the order of the writer's requests. */
+    /** Appends events, with no demands on the order of the writer's requests. */
     default Future<Appended> append(
             LiveStream stream,
             int stripe,
@@ -42,13 +42,13 @@ public interface Appends {
     }
 
     /**
-     * The answer to a stored request.
+     * The response to a stored request.
      *
      * @param ids ids of all events, in their order; only the first and the last for a duplicate with scattered ids
      * @param count number of events
      * @param highest highest id
      * @param lastEntry entry id of the last event; for a duplicate, a position at or below that
-     * @param duplicate true if this repeats the answer to an earlier request
+     * @param duplicate true if this repeats the response to an earlier request
      */
     record Appended(List<Position> ids, int count, Position highest, Position lastEntry, boolean duplicate) {
         public Appended(List<Position> ids, Position lastEntry) {

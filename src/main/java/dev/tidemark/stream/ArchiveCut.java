@@ -4,14 +4,14 @@ import dev.tidemark.event.id.Position;
 import dev.tidemark.event.settings.Units;
 
 /**
- * The positions up to which all members of a spread stream prune, so that the stream keeps its {@code archive_max_bytes}. As in any stream,
- * the limit holds for the local files and for the tier, and a file only goes once the tier has it.
+ * The positions up to which all members of a spread stream prune, so that the stream stays within its {@code archive_max_bytes}. As in any stream, the limit
+ * applies to the local files and to the tier, and a file is removed only once the tier has it.
  *
- * @param limitBytes the limit from which the head has computed the positions; they don't count under another one
- * @param files local files go if they end at or below this
- * @param segments the same for segments in the tier; never above {@code files}
+ * @param limitBytes the limit from which the head has computed the positions; they are invalid under another limit
+ * @param files local files are removed if they end at or below this position
+ * @param segments segments in the tier are removed if they end at or below this position; never above {@code files}
  */
 public record ArchiveCut(long limitBytes, Position files, Position segments) {
-    /** Nothing goes. */
+    /** The cut that prunes nothing. */
     public static final ArchiveCut NONE = new ArchiveCut(Units.NONE, Position.ZERO, Position.ZERO);
 }

@@ -13,8 +13,8 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Holds the acknowledged events of a stripe with an acceptance window: those whose place isn't final yet, by id, and the newest arrivals in
- * the order of arrival, for followers. Owned by the stripe's keeper; others see {@link #view}.
+ * Holds the acknowledged events of a stripe with an acceptance window: the provisional events by id, and, for followers, the newest events in the order of
+ * arrival. Owned by the stripe's keeper; other threads use {@link #view}.
  */
 public final class ArrivalLog {
     /** Bytes of final arrivals that stay for followers. */
@@ -37,7 +37,7 @@ public final class ArrivalLog {
         chunks = new ChunkLog(stripe, SliceMerge.Order.ARRIVAL, start, 0);
     }
 
-    /** Takes an acknowledged event, the newest arrival. */
+    /** Adds an acknowledged event as the newest arrival. */
     public void add(Event event, StreamSettings settings) {
         chunks.add(event, settings);
         last = event.entry();

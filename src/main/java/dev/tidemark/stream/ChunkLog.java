@@ -14,8 +14,8 @@ import java.util.Arrays;
 import java.util.List;
 
 /**
- * A growing row of chunks: sealed ones, and the active one at the end. Chunks leave at the front. Owned by the stripe's keeper; others get
- * a {@link ChunkView}.
+ * A growing sequence of chunks: the sealed ones, followed by the active one. Chunks are released from the front. Owned by the stripe's keeper; other threads
+ * get a {@link ChunkView}.
  */
 public final class ChunkLog {
     private static final int CAPACITY_MIN = 8;
@@ -35,7 +35,7 @@ public final class ChunkLog {
     private long floorOrdinal;
 
     /**
-     * @param floor position above which the row is complete: an id or an entry id, as the order is
+     * @param floor position above which the log is complete: an id or an entry id, depending on the order
      * @param floorOrdinal ordinal of the newest event at or below the floor
      */
     public ChunkLog(StripeId stripe, SliceMerge.Order order, Position floor, long floorOrdinal) {
@@ -143,9 +143,9 @@ public final class ChunkLog {
         from = 0;
     }
 
-    /** Decides whether the oldest sealed chunk leaves. */
+    /** Decides whether the oldest sealed chunk is released. */
     public interface Leaving {
-        /** @param freed heap bytes of the chunks that have already left */
+        /** @param freed heap bytes of the chunks that are already released */
         boolean leaves(Chunk oldest, long freed);
     }
 
@@ -170,7 +170,7 @@ public final class ChunkLog {
     }
 
     /**
-     * Lowers the floor to the beginning of a range in which nothing is left, if it lies within the range.
+     * Lowers the floor to the start of a range that has no events left, if the floor lies within that range.
      *
      * @param ordinal ordinal of the newest event below the range
      */

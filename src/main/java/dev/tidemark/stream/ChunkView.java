@@ -49,7 +49,7 @@ public final class ChunkView {
         return i < sealed() || active == null ? sealed[from + i] : active;
     }
 
-    /** The position at which a chunk ends: an id or an entry id, as the order is. */
+    /** The position at which a chunk ends: an id or an entry id, depending on the order. */
     static Position end(Chunk chunk, SliceMerge.Order order) {
         return order == SliceMerge.Order.ID ? chunk.last() : chunk.entry(chunk.count() - 1);
     }

@@ -3,10 +3,10 @@ package dev.tidemark.stream;
 /**
  * The progress of a collection, or of one of its members.
  *
- * @param isWhole true if it has all that its sources had acknowledged before the call
+ * @param isWhole true if the collection has all events that its sources had acknowledged before the call
  * @param lagMs age of the oldest waiting work
- * @param isWalking true until all sources have been looked at, after the creation or a start
- * @param trouble the obstacle to copying; empty if there is none
+ * @param isWalking true until all sources have been checked, after the creation or a start
+ * @param trouble the reason why copying is blocked; empty if there is none
  */
 public record Collected(boolean isWhole, long lagMs, boolean isWalking, String trouble) {
     public static final Collected WHOLE = new Collected(true, 0, false, "");

@@ -6,7 +6,7 @@ import java.util.List;
 /**
  * A change of a stream's {@code expire_after}, which happens only if all conditions hold.
  *
- * @param lifetimeMs {@link Units#NONE} to keep the stream for good; 0 only checks the conditions
+ * @param lifetimeMs {@link Units#NONE} to keep the stream forever; 0 only checks the conditions
  */
 public record Expiry(long lifetimeMs, List<Condition> conditions) {
     public static final Expiry NEVER = new Expiry(Units.NONE, List.of(Condition.EXPIRES));

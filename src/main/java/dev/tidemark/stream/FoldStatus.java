@@ -6,7 +6,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * The state of one stream's folding. Immutable; any thread.
  *
- * @param watermark W
+ * @param watermark id of the newest archived event (W)
  * @param firstLive oldest entry known to be in the live log; {@link Position#ZERO} if no folded entry is there
  * @param liveFloorOrdinal number of ordinals that are trimmed, added up over all stripes
  * @param liveLog the live log after the last trim; null if Redis wasn't asked yet
@@ -16,7 +16,7 @@ import org.jspecify.annotations.Nullable;
  * @param reason reason why the last fold failed or couldn't trim; empty otherwise
  * @param failingSinceMs time since which folds fail, Unix milliseconds; 0 if they don't
  * @param retryAtNs monotonic time before which a failed fold or trim isn't tried again; 0 if the last one succeeded
- * @param overRetained number of events that retention wants gone but that aren't folded
+ * @param overRetained number of events that exceed the live log's limit, but can't be trimmed because they aren't folded
  * @param foldedLiveBytes payload bytes that are folded and still live; {@link Long#MAX_VALUE} if that isn't known yet
  */
 public record FoldStatus(

@@ -6,21 +6,20 @@ import io.vertx.core.Future;
 /** Folds and trims streams, with one cycle at a time for each stream. Any thread; futures complete on the caller's context. */
 public interface Folds {
     /**
-     * Folds the sealed events, and trims the events that retention wants gone.
+     * Folds the sealed events, and trims the events that exceed the bounds of retention.
      *
-     * @return W afterwards; fails with a {@link dev.tidemark.event.id.Problem} if the stream can't be folded now
+     * @return the watermark afterwards; fails with a {@link dev.tidemark.event.id.Problem} if the stream can't be folded now
      */
     Future<Position> fold(LiveStream stream);
 
-    /** Seals up to the frontier before the fold, so that W reaches at least the present frontier. */
+    /** Seals events up to the frontier and then folds, so that the watermark reaches at least the present frontier. */
     Future<Position> foldAll(LiveStream stream);
 
     /**
-     * Removes the oldest files of a stream's archive that one of the two limits doesn't allow. The newest file always stays. The stream
-     * isn't opened for that.
+     * Removes the oldest files of a stream's archive that one of the two limits doesn't allow. The newest file always stays. The stream isn't opened for that.
      *
-     * @param olderThan a file goes if all its events are older than this
-     * @param bytesMax files go until the archive has no more bytes than this
+     * @param olderThan a file is removed if all its events are older than this position
+     * @param bytesMax files are removed until the archive has no more bytes than this
      * @return the last event of the oldest file that is left, or a position before it; {@link Position#MAX} if that is the newest one
      */
     Future<Position> prune(LiveStream stream, Position olderThan, long bytesMax);

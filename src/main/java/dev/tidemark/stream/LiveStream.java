@@ -52,8 +52,8 @@ public interface LiveStream {
     StripeSnapshot snapshot(int stripe);
 
     /**
-     * Opens the stream's stripes, if that hasn't been done: recovers what Redis and the archive hold, and fences. Completes at once for an
-     * open stream. Fails with a {@link dev.tidemark.event.id.Problem} if Redis or the archive is away; the next call tries again.
+     * Opens the stream's stripes, if that hasn't been done: recovers what Redis and the archive hold, and fences. Completes at once for an open stream. Fails
+     * with a {@link dev.tidemark.event.id.Problem} if Redis or the archive is unreachable; the next call tries again.
      */
     Future<Void> open();
 
@@ -70,7 +70,7 @@ public interface LiveStream {
         return Losses.NONE;
     }
 
-    /** The place of this stream in a spread stream; null if it is a whole one. */
+    /** This stream's membership in a spread stream; null if the stream isn't a member. */
     default @Nullable Membership membership() {
         return null;
     }
@@ -94,7 +94,7 @@ public interface LiveStream {
         return Position.ZERO;
     }
 
-    /** The highest position that this member was asked to reach: the newest event of its spread stream, as far as it knows. */
+    /** The highest position that this member was asked to reach: the newest event of its spread stream that the member knows of. */
     default Position reached() {
         return Position.ZERO;
     }
@@ -104,7 +104,7 @@ public interface LiveStream {
         return ArchiveCut.NONE;
     }
 
-    /** Notes that the archive was pruned as far as that limit of its size allows. */
+    /** Records that the archive was pruned as far as this size limit allows. */
     default void prunedTo(long bytesMax) {}
 
     /** The position up to which order is known to be final. For a member, that of its whole stream. */
@@ -112,7 +112,7 @@ public interface LiveStream {
         return snapshot().frontier();
     }
 
-    /** The stream's last event if it takes no more; else null. Known when the stream is open. */
+    /** The stream's finish; null if the stream accepts more events. Known once the stream is open. */
     default @Nullable Finish finish() {
         return null;
     }
@@ -122,7 +122,7 @@ public interface LiveStream {
         return false;
     }
 
-    /** The answer to an append to an adopted stream. */
+    /** The error for an append to an adopted stream. */
     default Problem readOnly() {
         Adoption from = adoption();
         return new Problem(
@@ -134,12 +134,12 @@ public interface LiveStream {
                 .with("stored", Problem.Stored.NO.text());
     }
 
-    /** The place in the user's Redis that an adopted stream comes from; null for other streams. */
+    /** The source and key that an adopted stream comes from; null for other streams. */
     default @Nullable Adoption adoption() {
         return null;
     }
 
-    /** True if the stream ends with a loss that its record lacks, so that the next start has to look for it again. */
+    /** True if the stream ends with a loss that its record lacks, so that the next start has to detect the loss again. */
     default boolean hasUnstoredLoss() {
         return snapshot().endsWithLoss();
     }
@@ -175,10 +175,10 @@ public interface LiveStream {
         return true;
     }
 
-    /** True if the stream was deleted: none of its events may be given any more. */
+    /** True if the stream was deleted, so that none of its events may be delivered any more. */
     boolean isDeleted();
 
-    /** True if another stream has this name now, because the adopted key was written anew. Readers go on there. */
+    /** True if another stream has this name now, because the adopted key was recreated. Readers continue in that stream. */
     default boolean isRenewed() {
         return false;
     }
@@ -193,7 +193,7 @@ public interface LiveStream {
         return false;
     }
 
-    /** True if the stream is idle, and an opening would find just what its archive tells. */
+    /** True if the stream is idle, and opening it would find nothing beyond its archive. */
     default boolean isIdleAndWhole() {
         return false;
     }
@@ -204,13 +204,13 @@ public interface LiveStream {
     }
 
     /**
-     * Notes that a reader wants so many of the newest events, so that memory keeps them for a while.
+     * Records that a reader wants this many of the newest events, so that memory keeps them for a while.
      *
      * @param events {@link Integer#MAX_VALUE} to keep all that {@code tail_capacity} allows, for as long as the stream has followers
      */
     default void isReadTo(int events) {}
 
-    /** The most events that {@link #isReadTo} has noted lately. */
+    /** The largest number of events that {@link #isReadTo} has recorded lately. */
     default int readDepth() {
         return 0;
     }
@@ -220,7 +220,7 @@ public interface LiveStream {
         return null;
     }
 
-    /** True if the shared queue tells the stream's end. */
+    /** True if the stream is young: the shared queue holds its newest archived events. */
     default boolean isYoung() {
         return false;
     }
@@ -231,8 +231,8 @@ public interface LiveStream {
     }
 
     /**
-     * Calls {@code onAdvance} whenever the snapshot has more events, the stream is deleted, or the live log comes or goes. The calls are
-     * frequent and come on the keeper's event loop, so {@code onAdvance} only sets a flag and schedules work elsewhere.
+     * Calls {@code onAdvance} whenever the snapshot has more events, the stream is deleted, or the live log becomes reachable or unreachable. The calls are
+     * frequent and run on the keeper's event loop, so {@code onAdvance} must only set a flag and schedule work elsewhere.
      *
      * @return ends the calls; any thread
      */
@@ -253,7 +253,7 @@ public interface LiveStream {
         return false;
     }
 
-    /** False if nobody is told when the stream advances. */
+    /** False if no listener is notified when the stream advances. */
     default boolean hasFollowers() {
         return true;
     }

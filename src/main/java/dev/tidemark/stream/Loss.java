@@ -9,8 +9,8 @@ import dev.tidemark.event.id.Position;
  *
  * @param from position below all lost events
  * @param through position at or above all lost events
- * @param ordinals no lost event has another one
- * @param watermark W when the loss was found. A gap of the archive that ends up to there belongs to an older loss
+ * @param ordinals a range that contains the ordinals of all lost events
+ * @param watermark the watermark when the loss was found. A gap of the archive that ends up to there belongs to an older loss
  */
 public record Loss(
         int stripe,
@@ -27,7 +27,10 @@ public record Loss(
         END,
         /** Entries of an adopted key that were removed before they were read. The ordinals count them. */
         UNREAD,
-        /** The same, if nobody knows between which events they were. Readers may have passed some, so it is reported whole, at its end. */
+        /**
+         * Like {@link #UNREAD}, but the entries lay at unknown positions among events. Readers may have passed some, so the loss is reported as a whole, at its
+         * end.
+         */
         UNREAD_AMONG_EVENTS,
         /** Ordinals that never had an event. The fold archives them like a loss, but no reader gets a gap. */
         VOID

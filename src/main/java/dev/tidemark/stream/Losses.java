@@ -75,8 +75,8 @@ public record Losses(List<Loss> all) {
     }
 
     /**
-     * The same for a reader of the archive, which has the unread entries itself. A listed loss is reported from here alone: the fold archives
-     * it within the same ends, but at a place that a reader reaches later.
+     * The gaps for a reader of the archive, which records unread entries itself. A loss in this list is reported only from the list: the fold archives the loss
+     * within the same ends, but at a position that a reader reaches later.
      *
      * @param archived the gaps of the archive's page
      */
@@ -112,7 +112,7 @@ public record Losses(List<Loss> all) {
         return 0;
     }
 
-    /** True for a lost entry of a stripe that has returned with a backup of Redis, after its ordinal was given again. */
+    /** True for a lost entry that has come back with a backup of Redis, after its ordinal was assigned again. */
     public boolean excludes(long ordinal, Position entry) {
         for (Loss loss : all) {
             if (loss.kind() == Loss.Kind.END && ordinal >= loss.ordinals().last() && !entry.isAfter(loss.through())) {

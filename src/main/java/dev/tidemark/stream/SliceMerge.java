@@ -63,7 +63,7 @@ public final class SliceMerge {
         return sources.size() == 1 ? sources.get(0) : new SliceMerge(sources, Order.ID, true).take(eventsMax, bytesMax);
     }
 
-    /** Goes on to the next event; false if there is none. */
+    /** Advances to the next event; false if there is none. */
     public boolean next() {
         if (source >= 0) {
             step(source);

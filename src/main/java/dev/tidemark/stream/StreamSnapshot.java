@@ -58,7 +58,7 @@ public final class StreamSnapshot {
         return stripes;
     }
 
-    /** True if the stream has been opened. Otherwise nothing else here means anything. */
+    /** True if the stream has been opened. Otherwise all other values of this snapshot are meaningless. */
     public boolean isOpen() {
         return open;
     }
@@ -85,7 +85,7 @@ public final class StreamSnapshot {
         return frontier;
     }
 
-    /** The end of the lists here: the newest event whose place is final, or a position above that, such as the end of a loss. */
+    /** The end of this snapshot's lists: the newest final event, or a position above it, such as the end of a loss. */
     public Position end() {
         return end;
     }
@@ -119,7 +119,7 @@ public final class StreamSnapshot {
         return sum(StripeSnapshot::lastOrdinal);
     }
 
-    /** Number of acknowledged events. An ordinal that was left free for a loss counts none. */
+    /** Number of acknowledged events. An ordinal that was left free for a loss isn't counted. */
     public long appendedEvents() {
         return sum(stripe -> stripe.lastOrdinal() - Long.signum(stripe.losses().freeOrdinal()));
     }

@@ -19,11 +19,11 @@ import org.jspecify.annotations.Nullable;
  * {@link dev.tidemark.event.id.Problem}.
  */
 public interface Streams {
-    /** The stream of that name, or null. Its lifetime may be over, so requests ask {@link #use} or {@link #look}. */
+    /** The stream of that name, or null. The stream may have expired, so requests call {@link #use} or {@link #look} instead. */
     @Nullable
     LiveStream find(StreamName name);
 
-    /** The refusal that takes the place of "not found" while another node may own these streams, and have new ones; else null. */
+    /** The error to return instead of "not found" while another node may own these streams, and may have created new ones; otherwise null. */
     default @Nullable Problem doubtOfOwner() {
         return null;
     }
@@ -49,8 +49,8 @@ public interface Streams {
     }
 
     /**
-     * The stream that a request finds, or null. Deletes a stream first whose {@code expire_after} is over. The result never fails, and is
-     * there at once unless such an expiry is due.
+     * Finds a stream for a request; null if there is none. A stream whose {@code expire_after} is over is deleted first. The future never fails, and is
+     * complete at once unless such an expiry is due.
      */
     default Future<@Nullable LiveStream> look(StreamName name) {
         return Future.<@Nullable LiveStream>succeededFuture(find(name));
@@ -62,14 +62,14 @@ public interface Streams {
     }
 
     /**
-     * Lists streams in the order of their names. The time that this takes depends only on the streams that are given.
+     * Lists streams in the order of their names. The cost depends only on the number of streams returned.
      *
      * @param prefixes beginnings of their names
      * @param after names up to this one are left out; empty for none
      */
     List<LiveStream> list(List<String> prefixes, String after, int limit);
 
-    /** Lists only the streams whose names a test accepts. That takes a look at each name on the way. */
+    /** Lists only the streams whose names a predicate accepts. Every name on the way has to be tested. */
     default List<LiveStream> list(List<String> prefixes, String after, Predicate<String> wanted, int limit) {
         return list(prefixes, after, Integer.MAX_VALUE).stream()
                 .filter(stream -> wanted.test(stream.name().value()))
@@ -77,14 +77,14 @@ public interface Streams {
                 .toList();
     }
 
-    /** The names of the streams that {@link #list} gives. Makes no object for an idle stream. */
+    /** The names of the streams that {@link #list} returns. Creates no object for an idle stream. */
     default List<String> names(List<String> prefixes, String after, int limit) {
         return list(prefixes, after, limit).stream()
                 .map(stream -> stream.name().value())
                 .toList();
     }
 
-    /** Number of all such names. Makes no object for an idle stream either. */
+    /** Number of streams whose names have one of the prefixes. Creates no object for an idle stream. */
     default long count(List<String> prefixes) {
         return list(prefixes, "", Integer.MAX_VALUE).size();
     }
@@ -97,7 +97,7 @@ public interface Streams {
     Future<Created> put(StreamName name, Map<Setting, ?> changes);
 
     /**
-     * Creates a stream that takes in what other programs write, or merges settings into one that comes from the same key.
+     * Creates a stream that adopts a key which other programs write, or merges settings into an existing stream of the same key.
      *
      * @param adoption the key, and the rules for trimming
      */
@@ -105,12 +105,12 @@ public interface Streams {
         return Future.failedFuture(new Problem(Problem.Kind.NOT_IMPLEMENTED, "streams can't be adopted here"));
     }
 
-    /** The origin of an adopted stream, and how far its entries are taken in, by the names that users see; empty for other streams. */
+    /** The origin and the progress of an adopted stream, by the field names of the API; empty for other streams. */
     default Map<String, Object> adopted(LiveStream stream) {
         return Map.of();
     }
 
-    /** The same as {@link #adopted}, with all that takes a question to the Redis that the stream comes from. */
+    /** Like {@link #adopted}, but also has the fields that need a query to the source's Redis. */
     default Future<Map<String, Object>> lookAtAdopted(LiveStream stream) {
         return Future.succeededFuture(adopted(stream));
     }
@@ -124,9 +124,9 @@ public interface Streams {
     }
 
     /**
-     * Stores what has to be on record before an append: that the stream may have a finish, blanks or notices, or that an import renews its lifetime.
+     * Stores the facts that the record must have before an append: that the stream may have a finish, blanks or notices, or that an import renews its lifetime.
      *
-     * @return null if that is nothing
+     * @return null if nothing needs storing
      */
     default @Nullable Future<Void> prepare(LiveStream stream, List<NewEvent> events) {
         return null;
@@ -141,12 +141,12 @@ public interface Streams {
         return Future.failedFuture(new Problem(Problem.Kind.NOT_IMPLEMENTED, "streams can't be created here"));
     }
 
-    /** Notes a read, if the stream's lifetime runs from its last use. */
+    /** Records a read, if the stream's lifetime runs from its last use. */
     default Future<Void> renew(LiveStream stream) {
         return Future.succeededFuture();
     }
 
-    /** Makes the stream {@link LiveStream#isSequenced}. Comes before an append with a sequence. */
+    /** Makes the stream {@link LiveStream#isSequenced}. Must be called before an append with a sequence. */
     default Future<Void> beginSequence(LiveStream stream) {
         return Future.failedFuture(new Problem(Problem.Kind.NOT_IMPLEMENTED, "streams have no sequence here"));
     }
@@ -169,7 +169,7 @@ public interface Streams {
     Future<String> delete(StreamName name);
 
     /**
-     * Lets an entry of an adopted stream be trimmed that is too large for the archive. Fails with not found if no such entry is held.
+     * Allows the trim of an adopted entry that is too large for the archive. Fails with not found if no such entry is held.
      *
      * @param entry its id
      */

@@ -16,8 +16,8 @@ import java.util.function.ToLongFunction;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The events of one stripe that a keeper holds in memory at one moment. Immutable, so any thread can read it without asking the keeper.
- * Contains every acknowledged event of the stripe above {@code floor}, up to {@code tail}.
+ * The events of one stripe that a keeper holds in memory at one moment. Immutable, so any thread can read it without asking the keeper. Contains every
+ * acknowledged event of the stripe above {@code floor}, up to {@code tail}.
  *
  * @param chunks in id order
  * @param arrivals the newest arrivals, in a stripe with an acceptance window; only they have the events above the frontier
@@ -28,7 +28,7 @@ import org.jspecify.annotations.Nullable;
  * @param frontier position up to which order is final; at or above {@code tail} in a stripe without acceptance window
  * @param lastOrdinal ordinal of the newest acknowledged event
  * @param losses those of an adopted stream may end above {@code tail}
- * @param isOpen true if the stripe has been opened; otherwise nothing else here means anything
+ * @param isOpen true if the stripe has been opened; otherwise all other components are meaningless
  */
 public record StripeSnapshot(
         ChunkView chunks,
@@ -88,7 +88,7 @@ public record StripeSnapshot(
         return oldestMsAfter(position, chunks.sealed());
     }
 
-    /** The same for all final events. */
+    /** Like {@link #oldestSealedMsAfter}, but includes the active chunk. */
     public long oldestMsAfter(Position position) {
         return oldestMsAfter(position, chunks.size());
     }
@@ -183,7 +183,7 @@ public record StripeSnapshot(
         return null;
     }
 
-    // ---- arrivals, and events whose place isn't final ----
+    // ---- arrivals, and provisional events ----
 
     /** Ids of the newest {@code n} events at or below {@code top}, provisional ones included, rising. */
     List<Position> newestIds(int n, Position top) {
@@ -227,7 +227,7 @@ public record StripeSnapshot(
         return copied.view();
     }
 
-    /** True if the stripe has an acceptance window. Then events above the frontier stand only among the arrivals. */
+    /** True if the stripe has an acceptance window. Events above the frontier are then held only in the arrivals. */
     public boolean hasWindow() {
         return arrivals != null;
     }

@@ -6,10 +6,7 @@ import dev.tidemark.event.id.Position;
 import io.vertx.core.Future;
 import java.util.List;
 
-/**
- * The questions of a tail to the keepers of a stream's stripes, each on its own event loop. Any thread; futures complete on the caller's
- * context.
- */
+/** The queries that a tail sends to the keepers of a stream's stripes, each on its own event loop. Any thread; futures complete on the caller's context. */
 public interface StripeTails {
     /** Phase one: the ids of the newest {@code n} events of a stripe at or below {@code top}. */
     Future<StripeNewest> newest(LiveStream stream, int stripe, int n, Position top);
@@ -22,9 +19,9 @@ public interface StripeTails {
     Future<Chunk> payloads(LiveStream stream, int stripe, List<Position> ids);
 
     /**
-     * Gives the keeper of a stream with one stripe events that a read has found below memory. So they are in memory for the next read.
+     * Passes events that a read has found below memory to the keeper of a one-stripe stream, so that the next read finds them in memory.
      *
-     * @param newest not empty; the keeper takes them only if they reach up to its own
+     * @param newest not empty; the keeper keeps them only if they reach up to the events in its memory
      */
     void found(LiveStream stream, List<Slice> newest);
 

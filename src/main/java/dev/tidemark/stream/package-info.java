@@ -1,4 +1,4 @@
-/** The view of a stream that every package may have: its snapshots, and the calls to those who append and fold. */
+/** The view of a stream that every package may use: its snapshots, and the interfaces for appending and folding. */
 @NullMarked
 @CheckReturnValue
 package dev.tidemark.stream;

@@ -46,7 +46,7 @@ import org.slf4j.LoggerFactory;
 /** The Redis servers that streams are adopted from. Each has a verticle of its own, which runs from {@link #deploy} on. */
 public final class AdoptedSources implements Sources {
     private static final Logger LOG = LoggerFactory.getLogger(AdoptedSources.class);
-    /** Name of the source that needs none. */
+    /** Name of a source for which the user chose no name. */
     public static final String DEFAULT = "default";
 
     private static final String LEFT_KEYS = "left-keys";
@@ -55,7 +55,7 @@ public final class AdoptedSources implements Sources {
     /** Longest time for which an expiry waits for its source. Requests for the stream wait with it. */
     private static final long POLL_MS_MAX = 2_000;
 
-    /** Number of waiting keys from which health tells of them. A few always wait for a moment. */
+    /** Number of waiting keys from which health reports them. A few always wait for a moment. */
     private static final int WAITING_KEYS_MANY = 100;
 
     /**
@@ -110,7 +110,7 @@ public final class AdoptedSources implements Sources {
         }
     }
 
-    /** Goes on with the streams that are adopted already, and begins to look for keys that match a rule. */
+    /** Resumes the streams that are adopted already, and begins to search for keys that match a rule. */
     public Future<Void> deploy(Ports parts, Consumer<String> deployed) {
         report = new AdoptionReport(parts.reads(), clock);
         Path file = parts.data().resolve(LEFT_KEYS);
@@ -151,7 +151,7 @@ public final class AdoptedSources implements Sources {
         });
     }
 
-    /** Ends all reading, and writes the streams' notes. Comes before the last fold, so that the archive and its copy have them. */
+    /** Ends all reading, and stores the state of each key. Must be called before the last fold, so that the archive and its copy have that state. */
     public Future<?> stop() {
         Future<?> stopped =
                 Future.join(verticles.values().stream().map(AdoptVerticle::stop).toList());
@@ -184,7 +184,7 @@ public final class AdoptedSources implements Sources {
                 : Map.of(Setting.EXPIRE_AFTER, Setting.EXPIRE_AFTER.parse(rule.substring(at + EXPIRE_AFTER.length())));
     }
 
-    /** The settings that the first rule for a key gives to a new stream. */
+    /** The settings that the first matching rule assigns to a new stream. */
     private Map<Setting, Object> settings(String source, String key) {
         return options.rules().stream()
                 .filter(rule -> source(rule).equals(source) && pattern(rule).matches(key))
@@ -256,7 +256,7 @@ public final class AdoptedSources implements Sources {
         return warnings;
     }
 
-    /** Adds up a figure of all sources. */
+    /** Adds up a metric over all sources. */
     public long sum(ToLongFunction<Adopter> figure) {
         return verticles.values().stream()
                 .mapToLong(verticle -> figure.applyAsLong(verticle.adopter()))
@@ -337,7 +337,7 @@ public final class AdoptedSources implements Sources {
                 : Future.succeededFuture();
     }
 
-    /** Notes if rules must leave a key alone. */
+    /** Records whether rules must ignore a key. */
     private void note(Adoption adoption, boolean left) {
         LeftKeys keys = leftKeys;
         if (keys != null && keys.set(adoption.source(), adoption.key(), left)) {
@@ -364,7 +364,7 @@ public final class AdoptedSources implements Sources {
         });
     }
 
-    /** Notes that the archive of an adopted stream has everything up to {@code watermark}. */
+    /** Records that the archive of an adopted stream has everything up to {@code watermark}. */
     public void archived(LiveStream stream, Position watermark) {
         Adoption adoption = stream.adoption();
         if (adoption != null && verticles.containsKey(adoption.source())) {
@@ -372,14 +372,14 @@ public final class AdoptedSources implements Sources {
         }
     }
 
-    /** Number of entries that Redis has and that weren't read yet, as {@link AdoptionStatus#behind} tells it. */
+    /** Number of entries that Redis has and that weren't read yet; see {@link AdoptionStatus#behind}. */
     public long behind(LiveStream stream) {
         Adoption adoption = stream.adoption();
         AdoptVerticle verticle = adoption == null ? null : verticles.get(adoption.source());
         return verticle == null ? 0 : verticle.adopter().status(stream).behind();
     }
 
-    /** Polls the key of an adopted stream now. True when all is taken in that the key has; false if the adoption hasn't begun yet, or has ended. */
+    /** Polls the key of an adopted stream now. True once all entries of the key are read; false if the adoption hasn't begun yet, or has ended. */
     public Future<Boolean> poll(LiveStream stream) {
         Adoption adoption = stream.adoption();
         return adoption == null

@@ -33,7 +33,7 @@ final class AdoptionReport {
         this.clock = clock;
     }
 
-    /** Everything that is known without a question to Redis or to the archive. */
+    /** The fields that are known without a query to Redis or to the archive. */
     static Map<String, Object> of(Adoption adoption, String url, AdoptionStatus status) {
         Map<String, Object> shown = new LinkedHashMap<>();
         shown.put("source", adoption.source());
@@ -73,7 +73,7 @@ final class AdoptionReport {
         if (trimmedBefore >= 0) {
             shown.put("trimmed_before", trimmedBefore);
         }
-        // One of unknown number counts as one.
+        // A loss of unknown size counts as one event.
         long inMemory = stream.snapshot(0).losses().all().stream()
                 .filter(Loss::isUnread)
                 .map(Loss::ordinals)
@@ -116,7 +116,7 @@ final class AdoptionReport {
                 .otherwise(shown);
     }
 
-    /** Number of events behind a position, lost ones included; -1 if nobody knows. */
+    /** Number of events after a position, lost ones included; -1 if unknown. */
     private Future<Long> eventsAfter(LiveStream stream, Position position) {
         return reads.scan(stream.name(), new PositionRange(position, Position.MAX, 1, false))
                 .compose(scan -> scan.next(1, 1))

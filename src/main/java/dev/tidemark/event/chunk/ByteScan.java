@@ -132,10 +132,7 @@ public final class ByteScan {
         return overlongOrSurrogate ? 0 : length;
     }
 
-    /**
-     * Writes a code point as UTF-8, and returns the index behind it. The JDK's encoder isn't used, because it would silently turn a lone
-     * surrogate into '?'.
-     */
+    /** Writes a code point as UTF-8, and returns the index after it. The JDK's encoder isn't used, because it would silently turn a lone surrogate into '?'. */
     public static int putUtf8(int point, byte[] target, int start) {
         int at = start;
         int following = point < 0x80 ? 0 : point < 0x800 ? 1 : point < 0x10000 ? 2 : 3;

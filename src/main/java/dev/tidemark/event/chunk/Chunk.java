@@ -61,7 +61,7 @@ public final class Chunk {
         return columns.heapBytes() + bytesOf(blocks) + (packed == null ? 0 : packed.heapBytes);
     }
 
-    /** The same while somebody holds the slab. */
+    /** Like {@link #heapBytes}, while a reader holds the unpacked slab. */
     long readBytes() {
         return heapBytes() + (packed == null ? 0 : slabLength);
     }
@@ -130,7 +130,7 @@ public final class Chunk {
         return (columns.flags[i] & Columns.LATE) != 0;
     }
 
-    /** True if the JSON object is marked as provisional: the event's place isn't final yet. */
+    /** True if the JSON object is marked as provisional: the event's position in the order isn't final yet. */
     public boolean provisional(int i) {
         return (columns.flags[i] & Columns.PROVISIONAL) != 0;
     }
@@ -193,7 +193,7 @@ public final class Chunk {
         return first(i -> Position.compare(columns.ms[i], columns.seq[i], position.ms(), position.seq()) > 0);
     }
 
-    /** The same by entry ids, for chunks in order of arrival. */
+    /** Like {@link #firstAfter}, by entry ids, for chunks in order of arrival. */
     public int firstArrivedAfter(Position entry) {
         return first(i -> entry(i).isAfter(entry));
     }
@@ -212,17 +212,17 @@ public final class Chunk {
         return low;
     }
 
-    /** Length of the cursor's text in an event's JSON object. */
+    /** Offset in the slab of the cursor's text in an event's JSON object. */
     public int cursorAt(int i) {
         return EventJson.cursorAt(slab(), columns.jsonStart[i]);
     }
 
-    /** Length of that cursor. */
+    /** Length of the cursor's text in an event's JSON object. */
     public int cursorLength(int i) {
         return EventJson.cursorLength(slab(), columns.jsonStart[i]);
     }
 
-    /** The cursor behind an event, as its JSON object names it. */
+    /** The cursor after an event, as its JSON object names it. */
     public Cursor cursor(int i) {
         String text = new String(slab(), cursorAt(i), cursorLength(i), StandardCharsets.US_ASCII);
         return Objects.requireNonNull(Cursor.parseOrNull(text), text);

@@ -54,7 +54,7 @@ public final class ChunkBuilder {
         return new ChunkBuilder(Order.ARRIVAL, new Columns(generation, stripe, 0, 0));
     }
 
-    /** A builder for the events that a reader is given, in any order. */
+    /** A builder for the events that are delivered to a reader, in any order. */
     public static ChunkBuilder inGivenOrder(Generation generation, int events, int slabBytes) {
         return new ChunkBuilder(Order.GIVEN, new Columns(generation, 0, events, slabBytes));
     }
@@ -160,7 +160,7 @@ public final class ChunkBuilder {
     }
 
     /**
-     * Adds an event of another chunk in the form that a reader gets: with the reader's cursor, and marked if its place isn't final.
+     * Adds an event of another chunk in the form that a reader gets: with the reader's cursor, and marked if the event is provisional.
      *
      * @param cursor as {@link Cursor#bytes}
      */

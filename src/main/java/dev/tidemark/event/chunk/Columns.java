@@ -7,8 +7,8 @@ import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The arrays behind chunks. A {@link ChunkBuilder} fills them from the front and never changes written rows. When an array must grow, the
- * builder makes a new object, so that chunks which share the old one stay valid.
+ * The arrays that back chunks. A {@link ChunkBuilder} fills them from the front and never changes written rows. When an array must grow, the builder makes a
+ * new object, so that chunks which share the old one stay valid.
  */
 final class Columns {
     static final byte LATE = 1;

@@ -4,7 +4,7 @@ import java.util.ArrayList;
 import java.util.IdentityHashMap;
 import java.util.List;
 
-/** The heap behind slices. A slice keeps its whole chunk alive, however few of the events it has. */
+/** Measures and reduces the heap that slices pin. A slice keeps its whole chunk alive, however few of the events it has. */
 public final class Pinned {
     /** Heap of an event's columns, roughly. */
     private static final int ROW_BYTES = 64;

@@ -10,7 +10,7 @@ import java.util.function.UnaryOperator;
  *
  * @param chunk chunk that holds them
  * @param from index of the first
- * @param to index behind the last
+ * @param to index after the last
  */
 public record Slice(Chunk chunk, int from, int to) {
     public Slice {
@@ -61,7 +61,7 @@ public record Slice(Chunk chunk, int from, int to) {
         return new Slice(chunk, from, end);
     }
 
-    // ---- rows of slices: none empty, in id order
+    // ---- lists of slices: none empty, in id order
 
     /** The events above {@code position}; the same list if these are all. */
     public static List<Slice> after(List<Slice> slices, Position position) {

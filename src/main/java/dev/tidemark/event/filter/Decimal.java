@@ -1,6 +1,6 @@
 package dev.tidemark.event.filter;
 
-/** Compares the texts of numbers exactly, in linear time. Holds places in a text, and is used again for the next one. */
+/** Compares the texts of numbers exactly, in linear time. An instance holds offsets into one text, and is reused for the next. */
 final class Decimal {
     /** Most digits of a literal's exponent. A payload's may be longer: it is then beyond all of these, whatever its digits. */
     static final int EXPONENT_DIGITS_MAX = 15;
@@ -9,9 +9,9 @@ final class Decimal {
 
     /** -1, 0 or 1. */
     private int sign;
-    /** Place of the first digit that isn't 0. */
+    /** Offset of the first digit that isn't 0. */
     private int first;
-    /** Place behind the last digit before the exponent. */
+    /** Offset after the last digit before the exponent. */
     private int end;
     /** The number is 0.d × 10 to this power, where d are the digits from the first on. */
     private long magnitude;

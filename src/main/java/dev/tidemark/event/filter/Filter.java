@@ -19,7 +19,7 @@ public final class Filter {
         this.paths = paths;
     }
 
-    /** @throws Problem bad request, with the place, the cause and an example */
+    /** @throws Problem bad request, with the position, the cause and an example */
     public static Filter parse(String text) {
         return new FilterParser(text).filter();
     }

@@ -89,7 +89,7 @@ public final class FilterParser {
         }
     }
 
-    /** The error for something behind a whole condition. */
+    /** The error for unexpected text after a whole condition. */
     private Problem unexpected() {
         return switch (text.peek()) {
             case '=' -> text.wrong("equality is '==', and there are no regular expressions", EXAMPLE);

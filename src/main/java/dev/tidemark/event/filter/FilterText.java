@@ -6,7 +6,7 @@ import java.util.Arrays;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
-/** Reads the words of a filter: signs, names, strings and numbers. Makes the errors, which name a place in the text. */
+/** Reads the tokens of a filter: signs, names, strings and numbers. Creates the errors, which name a position in the text. */
 final class FilterText {
     /** Greatest index that the RFC allows. */
     private static final long INDEX_MAX = (1L << 53) - 1;
@@ -60,13 +60,13 @@ final class FilterText {
         }
     }
 
-    /** True if this sign comes next, perhaps behind space. */
+    /** True if this sign comes next, perhaps after white space. */
     boolean sees(String sign) {
         skipSpace();
         return text.startsWith(sign, at);
     }
 
-    /** Takes the sign if it comes next, perhaps behind space. */
+    /** Consumes the sign if it comes next, perhaps after white space. */
     boolean takes(String sign) {
         boolean there = sees(sign);
         at += there ? sign.length() : 0;

@@ -3,8 +3,8 @@ package dev.tidemark.event.filter;
 import dev.tidemark.event.chunk.ByteScan;
 
 /**
- * Moves through JSON text that was checked when it was stored. Other bytes give some result, but no exception: no method reads at or behind
- * {@code to}, and each returns at most that.
+ * Moves through JSON text that was checked when it was stored. Other bytes give some result, but no exception: no method reads at or after {@code to}, and each
+ * returns at most that.
  */
 final class JsonBytes {
     /** The signs that a backslash escapes, in JSON or in a filter. Before any other, the backslash stays. */
@@ -12,7 +12,7 @@ final class JsonBytes {
 
     private JsonBytes() {}
 
-    /** The first place from {@code from} on that has neither space, nor a comma or colon. */
+    /** The first offset from {@code from} on that has no white space, comma or colon. */
     static int next(byte[] json, int from, int to) {
         int at = from;
         while (at < to && (json[at] == ':' || json[at] == ',' || (json[at] & 0xff) <= ' ')) {
@@ -26,7 +26,7 @@ final class JsonBytes {
         return at < to && json[at] != ']' && json[at] != '}';
     }
 
-    /** The place behind the value that begins at {@code from}; above {@code from} unless that is {@code to}. */
+    /** The offset after the value that begins at {@code from}; above {@code from} unless that is {@code to}. */
     static int behindValue(byte[] json, int from, int to) {
         if (from >= to) {
             return to;
@@ -54,7 +54,7 @@ final class JsonBytes {
         return at;
     }
 
-    /** The place behind the quote that ends a string. {@code from} lies in the string, outside of escapes. */
+    /** The offset after the quote that ends a string. {@code from} lies in the string, outside of escapes. */
     static int behindString(byte[] json, int from, int to) {
         int at = ByteScan.quoteOrBackslash(json, from, to);
         while (at < to && json[at] == '\\') {

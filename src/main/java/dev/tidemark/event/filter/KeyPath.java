@@ -7,8 +7,8 @@ import java.security.NoSuchAlgorithmException;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Finds the key of an event in its payload. A key is a string's text without escapes, or a number, {@code true} or {@code false} as written.
- * It stands for the first 64 bits of its SHA-256, which journals store. A collision only makes two keys take turns. One thread at a time.
+ * Finds the key of an event in its payload. A key is a string's text without escapes, or a number, {@code true} or {@code false} as written. It stands for the
+ * first 64 bits of its SHA-256, which journals store. A collision only makes two keys wait for each other. One thread at a time.
  */
 public final class KeyPath {
     public static final String SETTING = "order_key";
@@ -34,7 +34,7 @@ public final class KeyPath {
         }
     }
 
-    /** @throws dev.tidemark.event.id.Problem bad request, with the place, the cause and an example */
+    /** @throws dev.tidemark.event.id.Problem bad request, with the position, the cause and an example */
     public static KeyPath parse(String text) {
         return FilterParser.keyPath(text);
     }

@@ -5,8 +5,8 @@ import dev.tidemark.event.chunk.ByteScan;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The payload that a filter is looking at. One walk finds all paths of the filter, when the first one is asked for. A text payload is one
- * string, and a binary one has no value. One thread.
+ * The payload that a filter is testing. One walk finds all paths of the filter, when the first one is asked for. A text payload is one string, and a binary one
+ * has no value. One thread.
  */
 final class Payload {
     private static final byte[] NOTHING = {};
@@ -20,7 +20,7 @@ final class Payload {
     }
 
     private final PathTree root;
-    // The place of each step's value, by the step's number.
+    // The offsets of each step's value, by the step's number.
     private final int[] starts;
     private final int[] ends;
 
@@ -107,7 +107,7 @@ final class Payload {
         return form;
     }
 
-    /** Notes the value of a step and of all that follow it. Returns the place behind the value. */
+    /** Records the value of a step and of all steps below it. Returns the offset after the value. */
     private int walk(PathTree step, int start) {
         // If a name repeats, nothing of its earlier value counts.
         for (int i = step.number + 1; i < step.end; i++) {

@@ -4,7 +4,7 @@ import dev.tidemark.event.chunk.Slice;
 import java.util.List;
 
 /**
- * Events that a filter has looked at and left out.
+ * Events that a filter has tested and left out.
  *
  * @param bytes about the size of their JSON
  * @param incomparable number of those in which a condition failed on a value of another type
@@ -13,8 +13,8 @@ public record Skipped(long events, long bytes, long incomparable) {
     public static final Skipped NONE = new Skipped(0, 0, 0);
 
     /**
-     * Divisor for skipped bytes when they count towards the size of a page that the archive reads upwards. They cost no memory, and a
-     * worker's turn costs as much as looking at hundreds of events.
+     * Divisor for skipped bytes when they count towards the size of a page that the archive reads upwards. They cost no memory, and a call to a worker costs as
+     * much as testing hundreds of events.
      */
     public static final int DISCOUNT = 8;
 

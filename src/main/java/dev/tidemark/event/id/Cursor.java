@@ -6,7 +6,7 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * An opaque position token: a reader's place in one generation of a stream. Resuming after it is exclusive.
+ * An opaque position token: a reader's position in one generation of a stream. Resuming after it is exclusive.
  *
  * <pre>
  *  text   1 GGGGGGGGGGG PPPPPPPPPPP                    23 ASCII characters, safe in a URL
@@ -22,8 +22,8 @@ import org.jspecify.annotations.Nullable;
  *
  * @param generation incarnation of the stream
  * @param position the reader has got everything at or below this; never above the frontier
- * @param floors arrival floor of each stripe, for a reader that gets provisional events: events with an entry id at or below the floor have
- *     been given too; empty if order is final
+ * @param floors arrival floor of each stripe, for a reader that gets provisional events: events with an entry id at or below the floor have been delivered too;
+ *     empty if order is final
  */
 public record Cursor(Generation generation, Position position, List<Position> floors) {
     /** Length of the text in managed streams where order is final, in ASCII bytes. */

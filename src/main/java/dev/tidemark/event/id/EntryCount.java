@@ -1,16 +1,15 @@
 package dev.tidemark.event.id;
 
 /**
- * The ordinals of adopted events. Their lower 32 bits say where Redis's own counter {@code entries-added} stood; the upper bits number the
- * blocks:
+ * The ordinals of adopted events. Their lower 32 bits mirror Redis's own counter {@code entries-added}; the upper bits number the blocks:
  *
  * <pre>
  *  block 0, 2, 4 …   the lower bits are those of the counter
  *  block 1, 3, 5 …   the counter wasn't known, as with Redis 6.2; the lower bits only go up
  * </pre>
  *
- * Within a block, the difference between two ordinals tells how many entries are in between. From one block to another, nobody knows. The
- * newest event alone is enough to go on counting after a kill.
+ * Within a block, the difference between two ordinals shows how many entries are in between. From one block to another, that number is unknown. The newest
+ * event alone is enough to go on counting after a kill.
  */
 public final class EntryCount {
     private static final long BLOCK = 1L << 32;
@@ -27,7 +26,7 @@ public final class EntryCount {
         return ordinal < BLOCK;
     }
 
-    /** Number of entries between two neighbours; -1 if nobody knows. */
+    /** Number of entries between two neighbours; -1 if unknown. */
     public static long between(long before, long after) {
         return before / BLOCK == after / BLOCK ? after - before - 1 : -1;
     }

@@ -6,7 +6,7 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * Events that can't be given. They are always announced, never skipped silently.
+ * Events that can't be delivered. They are always reported, never skipped silently.
  *
  * @param from position before the gap (exclusive)
  * @param to last position that may be missing (inclusive)
@@ -37,8 +37,8 @@ public record Gap(Position from, Position to, Reason reason, long events, int me
     }
 
     /**
-     * The part between two positions. Nobody knows how many events a part has. If events are lost between two ids that leave no room for
-     * others, the gap belongs to the part that goes on behind it.
+     * The part of this gap between two positions. The number of events in a part is unknown. If events are lost between two ids that leave no room for others,
+     * the gap belongs to the range that continues after it.
      */
     public Optional<Gap> within(Position after, Position through) {
         if (events > 0 && from.equals(to)) {

@@ -4,11 +4,11 @@ import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Random identity of one incarnation of a stream. Redis keys, archive path and cursors contain it, so that nothing of a deleted stream is
- * taken for the new stream of the same name.
+ * Random identity of one incarnation of a stream. Redis keys, archive path and cursors contain it, so that nothing of a deleted stream is taken for the new
+ * stream of the same name.
  *
- * <p>The generation also tells how the stream's events are numbered. Numbers below 2^63 belong to managed streams, whose events have an
- * {@link EventId}. Numbers above belong to adopted streams, whose events keep the ids that Redis gave them.
+ * <p>The generation also determines how the stream's events are numbered. Numbers below 2^63 belong to managed streams, whose events have an {@link EventId}.
+ * Numbers above belong to adopted streams, whose events keep the ids that Redis assigned.
  *
  * @param number not 0; unsigned, so a negative one is above 2^63
  */

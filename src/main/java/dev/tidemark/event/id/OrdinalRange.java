@@ -18,7 +18,7 @@ public record OrdinalRange(long first, long last) {
     /**
      * The ordinals up to {@code last} that stand for a number of lost events.
      *
-     * @param events 0 if nobody knows the number; see {@link #isCounted}
+     * @param events 0 if the number is unknown; see {@link #isCounted}
      */
     public static OrdinalRange lostThrough(long last, long events) {
         long blockStart = (last + 1) >>> BLOCK_BITS << BLOCK_BITS;
@@ -34,14 +34,14 @@ public record OrdinalRange(long first, long last) {
     }
 
     /**
-     * True if the ordinals tell how many events were lost, in case they are lost. Where nobody knows the number, as can happen in adopted
-     * streams, the next event has an ordinal in another block of 2^32. Such a range stands for at least one event.
+     * True if these ordinals, when lost, show the exact number of lost events. If the number is unknown, as can happen in adopted streams, the next event has
+     * an ordinal in another block of 2^32. Such a range stands for at least one event.
      */
     public boolean isCounted() {
         return (first - 1) >>> BLOCK_BITS == (last + 1) >>> BLOCK_BITS;
     }
 
-    /** Number of events that these ordinals stand for if they are lost; 1 if nobody knows the number. */
+    /** Number of events that these ordinals stand for if they are lost; 1 if the number is unknown. */
     public long lostEvents() {
         return isCounted() ? count() : 1;
     }

@@ -3,13 +3,13 @@ package dev.tidemark.event.id;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A place in a stream: Unix milliseconds and a sequence within them, ordered by both.
+ * A position in a stream: Unix milliseconds and a sequence within them, ordered by both.
  *
- * <p>For an event that Tidemark minted, the position says the same as its {@link EventId}: {@code ms} is the id's time and {@code seq} the
- * lower 22 bits (node and sequence) of its number.
+ * <p>For an event that Tidemark minted, the position says the same as its {@link EventId}: {@code ms} is the id's time and {@code seq} the lower 22 bits (node
+ * and sequence) of its number.
  *
- * <p>The numbers of a Redis entry id have 64 bits, these ones 63. Writers who need an end use Redis's greatest number, so its last 65,536
- * numbers stand here for 2^63 more than they are. The numbers between {@link #PLAIN_MAX} and these can't be held.
+ * <p>The numbers of a Redis entry id have 64 bits, these ones 63. Writers who need an end use Redis's greatest number, so its last 65,536 numbers stand here
+ * for 2^63 more than they are. The numbers between {@link #PLAIN_MAX} and these can't be held.
  *
  * @param ms Unix milliseconds, not negative
  * @param seq sequence within the millisecond, not negative

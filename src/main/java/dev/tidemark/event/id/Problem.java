@@ -7,8 +7,8 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A refusal or failure that a user is told of. It has a kind, a sentence that names the fault and what is allowed, and fields that help a
- * program (RFC 9457 extension members). The HTTP status and the WebSocket close code of each kind are decided in one place in {@code http}.
+ * A refusal or failure that is reported to a user. A problem has a kind, a sentence that names the fault and what is allowed, and fields that help a program
+ * (RFC 9457 extension members). The HTTP status and the WebSocket close code of each kind are decided in one place in {@code http}.
  *
  * <p>No stack trace is recorded, because most problems are the sender's mistakes and happen often. A cause keeps its own.
  */
@@ -18,7 +18,7 @@ public final class Problem extends RuntimeException {
     private static final String HIDDEN =
             "\u061c\u200e\u200f\u2028\u2029\u202a\u202b\u202c\u202d\u202e\u2066\u2067\u2068\u2069";
 
-    /** Kinds of problems; {@link #retryable} tells whether the same request can succeed later. */
+    /** Kinds of problems; {@link #retryable} shows whether the same request can succeed later. */
     public enum Kind {
         BAD_REQUEST("Bad request", false),
         BAD_BODY("Body can't be read", false),
@@ -179,8 +179,8 @@ public final class Problem extends RuntimeException {
     }
 
     /**
-     * True if a character turns the text behind it around, or breaks lines unseen. With such characters, a name could make an error, a log
-     * line or a table say something else.
+     * True if a character reverses the direction of the text after it, or breaks lines invisibly. With such characters, a name could make an error, a log line
+     * or a table say something else.
      */
     public static boolean isHidden(char c) {
         return HIDDEN.indexOf(c) >= 0;

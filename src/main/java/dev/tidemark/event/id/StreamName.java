@@ -24,7 +24,7 @@ public record StreamName(String value) implements Comparable<StreamName> {
 
     public static final StreamName SHARED_INDEX = new StreamName(SHARED + "index");
 
-    /** Puts each journal behind its stream. */
+    /** Sorts each journal directly after its stream. */
     public static final Comparator<StreamName> BY_OWNER =
             Comparator.comparing(StreamName::owner).thenComparing(StreamName::isJournal);
 
@@ -143,9 +143,8 @@ public record StreamName(String value) implements Comparable<StreamName> {
     }
 
     /**
-     * Name of the stream's folder on disk. {@code a-z 0-9 - _} stay, every other byte becomes {@code %xx}. A result of more than 200
-     * characters is cut to its first 150, followed by {@code ~} and the SHA-256 of the name in hex. Different names never meet, also on a
-     * file system that folds case.
+     * Name of the stream's folder on disk. {@code a-z 0-9 - _} stay, every other byte becomes {@code %xx}. A result of more than 200 characters is cut to its
+     * first 150, followed by {@code ~} and the SHA-256 of the name in hex. Different names never collide, also on a file system that folds case.
      */
     public String diskName() {
         byte[] bytes = value.getBytes(StandardCharsets.UTF_8);

@@ -34,7 +34,7 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>In a body for many streams, each envelope also has {@code "stream": "name"}, and none has an id.
  *
- * <p>An export's {@code redis_id} is passed over, and so is an optional key whose value is null. Other keys and repeated ones are refused. One thread, one body.
+ * <p>An export's {@code redis_id} is ignored, and so is an optional key whose value is null. Other keys and repeated ones are refused. One thread, one body.
  */
 public final class EnvelopeReader {
     private static final String TEXT_PLAIN = "text/plain";
@@ -85,7 +85,7 @@ public final class EnvelopeReader {
         }
     }
 
-    /** Place of a value in the body. */
+    /** The offsets of a value in the body. */
     private record Span(int from, int to) {}
 
     private final byte[] bytes;
@@ -173,7 +173,7 @@ public final class EnvelopeReader {
         return string(Key.STREAM, Objects.requireNonNull(values.get(Key.STREAM)));
     }
 
-    /** The name that {@link #stream} gave, or a {@link MalformedBody} that points at it. */
+    /** Parses the name that {@link #stream} returned, or throws a {@link MalformedBody} that points at it. */
     public StreamName checked(String stream) {
         try {
             return StreamName.ofUser(stream);

@@ -8,18 +8,16 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * Checks JSON text (RFC 8259) in place and builds nothing, so values keep their bytes. Strict: UTF-8 only, no byte order mark, no comments,
- * no NaN, nesting up to {@link Limits#JSON_DEPTH_MAX}. Numbers may have any size, names may repeat, and escapes of lone surrogates are
- * legal, as the RFC says.
+ * Checks JSON text (RFC 8259) in place and builds nothing, so values keep their bytes. Strict: UTF-8 only, no byte order mark, no comments, no NaN, nesting up
+ * to {@link Limits#JSON_DEPTH_MAX}. Numbers may have any size, names may repeat, and escapes of lone surrogates are legal, as the RFC says.
  *
- * <p>Every method takes the index to start at and the index where the text ends. The result is the index behind the part that was passed.
- * Any thread.
+ * <p>Every method takes the index to start at and the index where the text ends. The result is the index after the part that was passed. Any thread.
  *
- * <p>Jackson isn't used, because it guesses UTF-16 and UTF-32, accepts ill-formed UTF-8 in skipped parts, and limits the length of numbers
- * and names. Tests use Jackson as the oracle.
+ * <p>Jackson isn't used, because it guesses UTF-16 and UTF-32, accepts ill-formed UTF-8 in skipped parts, and limits the length of numbers and names. Tests use
+ * Jackson as the oracle.
  */
 public final class JsonScanner {
-    /** The way out for text in another encoding. */
+    /** Advice for text in another encoding. */
     public static final String TO_UTF_8 = "convert the text, for example with iconv -f WINDOWS-1252 -t UTF-8";
 
     private static final byte[] TRUE = {'t', 'r', 'u', 'e'};
@@ -299,7 +297,7 @@ public final class JsonScanner {
      * The text of a string that was passed, as UTF-8 with escapes resolved.
      *
      * @param from index of the opening quote
-     * @param to index behind the closing one
+     * @param to index after the closing one
      * @throws MalformedBody at an escaped surrogate without its other half, which no UTF-8 can hold
      */
     public byte[] text(int from, int to) {

@@ -1,7 +1,7 @@
 package dev.tidemark.event.json;
 
 /**
- * Thrown for a body that isn't what its type says; names the place. Carries no stack trace, because whoever reads a body turns it into a
+ * Thrown for a body that isn't what its type says; names the offset. Carries no stack trace, because the reader of a body converts this exception into a
  * problem.
  */
 public final class MalformedBody extends RuntimeException {

@@ -28,7 +28,7 @@ public record Adoption(
         return source.equals(other.source) && key.equals(other.key);
     }
 
-    /** An adoption that nobody has chosen more for. */
+    /** An adoption with the default rules. */
     public Adoption(String source, String key) {
         this(source, key, false, true, List.of(), 0);
     }

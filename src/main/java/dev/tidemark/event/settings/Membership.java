@@ -1,11 +1,11 @@
 package dev.tidemark.event.settings;
 
 /**
- * The place of a stream among the members of a spread stream. All members have the same name and generation.
+ * The role of a stream among the members of a spread stream. All members have the same name and generation.
  *
  * @param index 0 for the head
  * @param state of the whole stream; only the head's counts
- * @param lostBelowMs the member was lost and made anew, so its events before this time may be missing; else 0
+ * @param lostBelowMs the member was lost and recreated, so its events before this time may be missing; else 0
  */
 public record Membership(int index, State state, long lostBelowMs) {
     /** The head of a new stream. */

@@ -50,7 +50,7 @@ public enum Setting {
         PREFIX
     }
 
-    /** Greatest number of stripes. A cursor among provisional events names a place in each stripe, and must fit a request line. */
+    /** Greatest number of stripes. A cursor among provisional events names a position in each stripe, and must fit a request line. */
     public static final long STRIPES_MAX = 64;
 
     public static final long CENTURY_MS = 36_525L * 86_400_000L;

@@ -14,7 +14,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * The settings of a stream, checked against each other.
  *
- * @param values the value of every setting, as {@link Setting#parse} gives it
+ * @param values the value of every setting, as {@link Setting#parse} returns it
  */
 public record StreamSettings(Map<Setting, Object> values) {
     /** Lengths of time that one archive file covers. */
@@ -168,7 +168,7 @@ public record StreamSettings(Map<Setting, Object> values) {
         }
     }
 
-    /** The value as {@link Setting#parse} gives it. */
+    /** The value as {@link Setting#parse} returns it. */
     public Object value(Setting setting) {
         return Objects.requireNonNull(values.get(setting), setting.key());
     }
@@ -209,7 +209,7 @@ public record StreamSettings(Map<Setting, Object> values) {
         return number(Setting.ARCHIVE_MAX_BYTES);
     }
 
-    /** The limit that an archive applies by itself. The members of a spread stream have none: their head tells them how far to prune. */
+    /** The limit that an archive applies by itself. The members of a spread stream have none: their head decides how far they prune. */
     public long ownArchiveMaxBytes() {
         return spread() > 1 ? Units.NONE : archiveMaxBytes();
     }
@@ -254,7 +254,7 @@ public record StreamSettings(Map<Setting, Object> values) {
         return number(Setting.EVENT_MAX_AGE) != Units.NONE;
     }
 
-    /** Events go together by days, hours, minutes or seconds, so that mostly whole files go. */
+    /** The step in which events age: a day, an hour, a minute or a second, so that mostly whole files are removed. */
     private long ageStepMs() {
         long tenthMs = number(Setting.EVENT_MAX_AGE) / 10;
         return tenthMs >= 86_400_000
@@ -274,10 +274,7 @@ public record StreamSettings(Map<Setting, Object> values) {
         return (int) number(Setting.CHUNK_MAX_BYTES);
     }
 
-    /**
-     * True if events arrive in the order of their ids, so that each place is final at once. That takes a single stripe and no acceptance
-     * window.
-     */
+    /** True if events arrive in the order of their ids, so that each event is final at once. That takes a single stripe and no acceptance window. */
     public boolean arrivesInOrder() {
         return stripes() == 1 && acceptanceWindowMs() == 0;
     }
@@ -325,7 +322,7 @@ public record StreamSettings(Map<Setting, Object> values) {
         return number(Setting.EXPIRE_AT);
     }
 
-    /** Null if the stream has none. */
+    /** The stream's content type; null if it has none. */
     public @Nullable String contentType() {
         return value(Setting.CONTENT_TYPE) instanceof String type ? type : null;
     }

@@ -12,16 +12,16 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Tells from the start of an input which format it has, when JSON lines were expected. The result only chooses the words of a refusal or a
- * hint: no text is stored differently because of a guess. Any thread.
+ * Detects the format of an input from its start, when JSON lines were expected. The result only chooses the words of a refusal or a hint: no text is stored
+ * differently because of a guess. Any thread.
  */
 public final class OtherFormat {
-    /** Number of bytes that are looked at. */
+    /** Number of bytes that are examined. */
     public static final int HEAD_BYTES_MAX = 16 << 10;
     /** Number of bytes that {@link #binary} needs for all formats but tar. */
     public static final int MAGIC_BYTES_MAX = 10;
 
-    /** Tar is told only by a word in its header. */
+    /** Tar can only be recognized by a word in its header. */
     private static final int TAR_BYTES = 263;
 
     private static final int RECORDS_MAX = 20;
@@ -55,7 +55,7 @@ public final class OtherFormat {
                 + " -t UTF-8";
     }
 
-    /** Names the format and the way out if raw bytes begin like something that has no lines of text; else null. */
+    /** Names the format and a remedy, if raw bytes begin like a format without lines of text; otherwise null. */
     public static @Nullable String binary(byte[] head, int length) {
         String start = new String(head, 0, Math.min(length, TAR_BYTES), StandardCharsets.ISO_8859_1);
         return MAGIC.entrySet().stream()

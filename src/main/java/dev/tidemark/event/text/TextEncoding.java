@@ -89,7 +89,7 @@ public enum TextEncoding {
         return at;
     }
 
-    /** The index behind the next line feed; -1 if there is none. */
+    /** The index after the next line feed; -1 if there is none. */
     public int lineEnd(byte[] bytes, int from, int to) {
         if (this == UTF_8) {
             int lineFeed = ByteScan.lineFeed(bytes, from, to);

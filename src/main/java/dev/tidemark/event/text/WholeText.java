@@ -18,7 +18,7 @@ public record WholeText(String text, TextEncoding encoding, boolean hasMark) {
     private static final String MARK = "\uFEFF";
     private static final Pattern PASTED = Pattern.compile("(?m)^```|^[^#\r\n]*?[\\p{Zs}\u200B&&[^ ]]");
 
-    /** @throws IllegalArgumentException if the bytes aren't such a text; the message goes behind "it" or the file's name */
+    /** @throws IllegalArgumentException if the bytes aren't such a text; the message is meant to follow "it" or the file's name */
     public static WholeText of(byte[] file) {
         TextEncoding encoding = TextEncoding.of(file, file.length);
         String other = OtherFormat.binary(file, file.length);
@@ -37,7 +37,7 @@ public record WholeText(String text, TextEncoding encoding, boolean hasMark) {
         return new WholeText(text.replaceFirst("^" + MARK + "+", ""), encoding, text.startsWith(MARK));
     }
 
-    /** Names what copying from a page has put into a text and parsers stumble over, to go behind their message; else empty. */
+    /** Names a leftover of copying from a web page that parsers reject, as a suffix for their message; empty if there is none. */
     public static String pasted(String text) {
         Matcher found = PASTED.matcher(text);
         if (!found.find()) {

@@ -80,7 +80,7 @@ public record WrittenTime(
     /**
      * The time in Unix milliseconds. A missing time of day is midnight.
      *
-     * @param here gives the date and the zone where they are missing. Of an hour that the zone has twice, the first is meant.
+     * @param here supplies the date and the zone where they are missing. Of an hour that the zone has twice, the first is meant.
      */
     public long toMs(ZonedDateTime here) {
         return toMs(here, Long.MIN_VALUE);

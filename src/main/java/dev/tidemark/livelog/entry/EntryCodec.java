@@ -48,8 +48,8 @@ import org.jspecify.annotations.Nullable;
  *   p          as above, also if it is 0
  * </pre>
  *
- * Fields stand in this order. Numbers have no sign but minus, and no leading zeros. A reader passes over fields that it doesn't know. A
- * field that comes twice, or isn't as above, makes the entry foreign ({@link EntryDecoder}).
+ * Fields stand in this order. Numbers have no sign but minus, and no leading zeros. A reader skips fields that it doesn't know. A field that comes twice, or
+ * isn't as above, makes the entry foreign ({@link EntryDecoder}).
  */
 public final class EntryCodec {
     static final int DATA = 0;
@@ -118,7 +118,7 @@ public final class EntryCodec {
         return EventId.fits(id) ? RequestIds.of(List.of(id)) : null;
     }
 
-    /** The name of the field that counts the events without an entry of their own. It stands behind those of a shape. */
+    /** The name of the field that counts the events without an entry of their own. This field follows those of a shape. */
     public static byte[] packedName() {
         return NAMES.get(PACKED);
     }

@@ -42,7 +42,7 @@ public final class EntryDecoder {
     /** Values of the present entry by field; null for a field that the entry doesn't have. */
     private final @Nullable Buffer[] values = new @Nullable Buffer[EntryCodec.NAMES.size()];
 
-    /** The event of an entry that is no pack; null for any other answer. */
+    /** The event of an entry that isn't a pack; null for a pack or a foreign entry. */
     public @Nullable Event decode(@Nullable Response entry) {
         try {
             Position id = read(entry);
@@ -96,7 +96,7 @@ public final class EntryDecoder {
         }
     }
 
-    /** Takes the fields of an entry; returns its id. */
+    /** Reads the fields of an entry into {@link #values}, and returns the entry's id. */
     private Position read(@Nullable Response entry) {
         Response parts = list(entry);
         check(parts.size() == 2);
@@ -177,7 +177,7 @@ public final class EntryDecoder {
     /**
      * The entry id of an entry, see {@link #position}.
      *
-     * @throws LiveLogException if Redis's answer isn't an entry of a stream at all
+     * @throws LiveLogException if Redis's response isn't an entry of a stream at all
      */
     public static Position entryId(@Nullable Response entry) {
         Response parts = list(entry);

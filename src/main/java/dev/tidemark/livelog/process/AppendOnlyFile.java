@@ -9,11 +9,11 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The files in which our own Redis keeps the live log, seen from outside. Redis ends when these files can't be written. All calls block.
+ * The files in which our own Redis keeps the live log, seen from outside. Redis exits when these files can't be written. All calls block.
  *
  * @param directory the directory of the files
  * @param maxmemory the limit of Redis's memory; 0 for none
- * @param rewriter asks Redis to write its files anew
+ * @param rewriter asks Redis to rewrite its files
  */
 public record AppendOnlyFile(Path directory, long maxmemory, Runnable rewriter) {
     private static final Logger LOG = LoggerFactory.getLogger(AppendOnlyFile.class);
@@ -39,7 +39,7 @@ public record AppendOnlyFile(Path directory, long maxmemory, Runnable rewriter) 
         return Math.max(0, Math.min(written, maxmemory == 0 ? written : maxmemory) - rewritten);
     }
 
-    /** Makes Redis write its files anew, because they still hold trimmed events. By itself Redis does that only when the files grow. */
+    /** Makes Redis rewrite its files, because they still hold trimmed events. By itself Redis does that only when the files grow. */
     public void shrink() {
         LOG.debug("Redis is asked to write its files anew, since the disk is nearly full");
         rewriter.run();

@@ -9,8 +9,7 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * The file {@code child} beside a child Redis's data, by which the child is found again. Written before the child starts (pid 0) and when
- * the child answers.
+ * The file {@code child} beside a child Redis's data, by which the child is found again. Written before the child starts (pid 0) and when the child responds.
  *
  * <pre>
  *   socket=/srv/tidemark/redis/redis.sock
@@ -20,7 +19,7 @@ import java.util.regex.Pattern;
  *
  * @param socket path of its socket; empty if unknown
  * @param pid 0 if unknown
- * @param identity tells the directory from a copy, and the process from a later one with its pid; empty if unknown
+ * @param identity distinguishes the directory from a copy, and the process from a later one with its pid; empty if unknown
  */
 record ChildFile(String socket, long pid, String identity) {
     private static final String NAME = "child";

@@ -4,14 +4,14 @@ import io.vertx.redis.client.Command;
 import io.vertx.redis.client.Request;
 import java.util.List;
 
-/** The things that our own Redis must not do: keep payloads in its logs of commands, or, if it is the bundled one, take unneeded commands. */
+/** Restrictions for our own Redis: it must not keep payloads in its command logs, and the bundled Redis must not accept unneeded commands. */
 final class ChildLimits {
     /** The slow log keeps the beginnings of arguments, where no erasure reaches them. */
     static final String NO_SLOW_LOG = "slowlog-log-slower-than -1";
 
     /**
-     * The commands of the bundled Redis, which gets no more fixes: first those of the server, then those with which people and tests look at
-     * the live log and repair it.
+     * The commands allowed in the bundled Redis, which gets no more fixes: first those that the server needs, then those with which people and tests inspect
+     * and repair the live log.
      */
     private static final String COMMANDS = "-@all +@read -@hyperloglog +@stream +ping +hello +select +multi +exec"
             + " +del +eval +evalsha +script|load +hdel +hset +rename +set +time +unlink +info +role +bgrewriteaof"
@@ -35,7 +35,7 @@ final class ChildLimits {
                 request("commandlog reset large-request"));
     }
 
-    /** Gives a running Redis the rights of {@link #BUNDLED_USER}. */
+    /** The command that restricts a running Redis to the rights of {@link #BUNDLED_USER}. */
     static Request narrow() {
         return request("acl setuser default " + COMMANDS);
     }

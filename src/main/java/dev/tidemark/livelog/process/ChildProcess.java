@@ -51,7 +51,7 @@ final class ChildProcess {
     private volatile boolean givingUp;
 
     /**
-     * A Redis that answers.
+     * A Redis that responds.
      *
      * @param handle its process
      * @param socket the socket on which it listens
@@ -66,16 +66,16 @@ final class ChildProcess {
         this.clock = clock;
     }
 
-    /** Makes everybody who waits for a Redis give up, and starts nothing any more. Any thread. */
+    /** Aborts all waits for a Redis, and prevents further starts. Any thread. */
     void giveUp() {
         givingUp = true;
     }
 
     /**
-     * Makes sure that one Redis runs on the directory and answers. A Redis that runs already is used again, or shut down if it can't be
-     * reached. Only a process of this user that works in the directory counts, whoever else may answer.
+     * Makes sure that exactly one Redis runs on the directory and responds. A running Redis is reused, or shut down if it is unreachable. Only a process of
+     * this user that works in the directory counts, whatever else may respond.
      *
-     * @param socket the socket to listen on; null for the last one, or else the best place
+     * @param socket the socket to listen on; null for the last one, or else the best location
      * @throws IOException saying what is wrong, with the end of Redis's log
      */
     Running ensure(@Nullable Path socket) throws IOException {
@@ -94,7 +94,7 @@ final class ChildProcess {
                 }
                 return found;
             }
-            // One that an earlier version of Tidemark left listens on a port, for instance.
+            // For example, an earlier version of Tidemark may have left a Redis that listens on a port.
             long pid = left.get().pid();
             LOG.warn("A Redis (pid {}) works in {} but isn't reached on its socket; it is restarted.", pid, directory);
             if (!shutsDown(left.get())) {
@@ -108,7 +108,7 @@ final class ChildProcess {
     /**
      * The living Redis of this directory and user.
      *
-     * @param known noted by the last server; needed only where {@code /proc} doesn't tell in which directory a process works
+     * @param known written by the last server; needed only where {@code /proc} doesn't show in which directory a process works
      */
     private Optional<ProcessHandle> find(ChildFile known) throws IOException {
         if (!OperatingSystem.hasProc()) {
@@ -139,7 +139,7 @@ final class ChildProcess {
     private boolean worksHere(ProcessHandle handle) {
         Path shown = PROC.resolve(Long.toString(handle.pid()));
         try {
-            // The name that the process shows tells it from the forks that rewrite a file.
+            // The process's name distinguishes Redis from its forks that rewrite a file.
             return Files.readSymbolicLink(shown.resolve("cwd")).equals(directory.toRealPath())
                     && isRedis(Files.readString(shown.resolve("cmdline"), StandardCharsets.ISO_8859_1))
                     && ChildSocket.isOurs(shown);
@@ -152,10 +152,7 @@ final class ChildProcess {
         return command.contains("redis-server") || command.contains("valkey-server");
     }
 
-    /**
-     * True if a Redis has ended. In a container without an init process, an ended one may stay as a zombie because its parent doesn't ask
-     * for it.
-     */
+    /** True if a Redis has exited. In a container without an init process, that Redis may remain as a zombie, because its parent doesn't reap it. */
     static boolean hasEnded(ProcessHandle handle) {
         if (!handle.isAlive() || !OperatingSystem.hasProc()) {
             return !handle.isAlive();
@@ -177,7 +174,7 @@ final class ChildProcess {
                 .isPresent();
     }
 
-    /** Waits until a Redis is ready. False if it has ended, or is silent for too long. Loading its data may take as long as it needs. */
+    /** Waits until a Redis is ready. False if the process has exited, or is silent for too long. There is no time limit while Redis loads its data. */
     private boolean answers(ProcessHandle process, Path socket) throws IOException {
         long silentSince = clock.monotonicNs();
         while (!hasEnded(process) && !givingUp && elapsedMs(silentSince) <= settings.startTimeoutMs()) {
@@ -201,7 +198,7 @@ final class ChildProcess {
         }
     }
 
-    /** Redis keeps running without this, so a failure is only logged. */
+    /** Turns Redis's command logs off, and empties them. Redis works without this step, so a failure is only logged. */
     private void emptyLogs(Path socket) throws IOException {
         String failure = sendAll(
                 socket,
@@ -212,7 +209,9 @@ final class ChildProcess {
         }
     }
 
-    /** Limits the commands of a bundled Redis that an earlier release has started. Its file notes that, because Redis allows it only once. */
+    /**
+     * Limits the commands of a bundled Redis that an earlier release has started. The configuration file records this step, because Redis allows it only once.
+     */
     private void narrow(Path socket) throws IOException {
         Path file = directory.resolve(CONFIGURATION);
         if (Files.exists(file)
@@ -227,7 +226,7 @@ final class ChildProcess {
         }
     }
 
-    /** Sends commands on one connection, and waits as long as for a start. Gives the cause of a failure; empty if there is none. */
+    /** Sends commands on one connection, and waits as long as for a start. Returns the cause of a failure; empty if there is none. */
     private String sendAll(Path socket, Function<RedisLink, Future<?>> commands) throws IOException {
         int ms = settings.startTimeoutMs();
         RedisSettings patient = RedisSettings.of(RedisAddress.ofSocket(socket)).withTimeouts(ms, ms, ms);
@@ -236,7 +235,7 @@ final class ChildProcess {
                 .otherwise(failure -> String.valueOf(failure.getMessage())));
     }
 
-    /** Asks the Redis on a socket, and waits for its answer. */
+    /** Sends a command to the Redis on a socket, and waits for the response. */
     private String ask(Path socket, Request question) throws IOException {
         return await(answer(socket, question));
     }
@@ -251,7 +250,7 @@ final class ChildProcess {
         }
     }
 
-    /** The answer of the Redis on a socket; empty if there is none within a few seconds. */
+    /** The response of the Redis on a socket; empty if there is none within a few seconds. */
     private Future<String> answer(Path socket, Request question) {
         RedisSettings quick = RedisSettings.of(RedisAddress.ofSocket(socket)).withTimeouts(ASK_MS, ASK_MS, ASK_MS);
         return RedisLink.once(vertx, quick, clock, link -> link.send(question))
@@ -373,7 +372,7 @@ final class ChildProcess {
         return lines;
     }
 
-    /** Stops a Redis: shuts it down in order, or ends its process if that takes too long. */
+    /** Stops a Redis: shuts it down cleanly, or kills the process if that takes too long. */
     Running stop(Running running) throws IOException {
         boolean unused = shutsDown(running.handle()) || running.handle().destroyForcibly();
         ChildSocket.remove(running.socket(), directory);
@@ -381,7 +380,7 @@ final class ChildProcess {
         return running;
     }
 
-    /** Tells a Redis to shut down, which writes everything to its files. True if it has ended in time. */
+    /** Signals a Redis to shut down, which writes everything to its files. True if the process has exited in time. */
     private boolean shutsDown(ProcessHandle handle) throws IOException {
         long started = clock.monotonicNs();
         boolean told = handle.destroy();
@@ -405,7 +404,7 @@ final class ChildProcess {
         });
     }
 
-    /** The means to get deleted streams out of these files. */
+    /** The operations that {@link Scrubbing} needs to remove deleted streams from Redis's files. */
     Scrubbing.Redis scrubbed(Running running) {
         return new Scrubbing.Redis() {
             private volatile long askedMs;

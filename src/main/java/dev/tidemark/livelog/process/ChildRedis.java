@@ -25,7 +25,7 @@ public final class ChildRedis {
     private static final long BACK_OFF_MS_MIN = 100;
     private static final long BACK_OFF_MS_MAX = 5_000;
     private static final long LOOK_MS = 300;
-    /** Lifetime after which a child's death is taken for a new trouble, so that the next one starts without a long wait. */
+    /** Uptime after which a child's death counts as a new failure, so that the back-off starts again at its minimum. */
     private static final long STEADY_MS = 10_000;
 
     private final Vertx vertx;
@@ -48,7 +48,7 @@ public final class ChildRedis {
      * @param appendfsync {@code redis.fsync}: {@code always}, {@code everysec} or {@code no}
      * @param maxmemory {@code redis.maxmemory}, bytes; 0 for no limit
      * @param path the PATH in which a Redis is searched for; may be empty
-     * @param startTimeoutMs longest time until the child answers; loading its data may take longer
+     * @param startTimeoutMs longest time until the child responds; loading its data may take longer
      * @param stopTimeoutMs longest time until the child has shut down; then its process is ended
      */
     public record Settings(
@@ -75,9 +75,9 @@ public final class ChildRedis {
     }
 
     /**
-     * Starts the child, or finds the one that a killed server left, and waits until it answers.
+     * Starts the child, or finds the one that a killed server left, and waits until the child responds.
      *
-     * @param onRestart called on an event loop each time when the child had died and answers again
+     * @param onRestart called on an event loop each time when the child had died and responds again
      */
     public static Future<ChildRedis> start(Vertx vertx, Settings settings, Clock clock, Runnable onRestart) {
         Context context = ((VertxInternal) vertx).createEventLoopContext();
@@ -133,7 +133,7 @@ public final class ChildRedis {
         CompletableFuture<Void> unused = running.handle().onExit().thenRun(() -> context.runOnContext(none -> ended()));
     }
 
-    /** Looks now and then whether a child still runs that an earlier server started: the system tells only a parent of its child's end. */
+    /** Polls whether a child of an earlier server still runs. The operating system reports a process's exit only to its parent. */
     private void look() {
         vertx.timer(LOOK_MS)
                 .compose(passed -> vertx.executeBlocking(() -> ChildProcess.hasEnded(running.handle()), false))

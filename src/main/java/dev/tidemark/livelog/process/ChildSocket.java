@@ -16,10 +16,7 @@ import java.util.regex.Pattern;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/**
- * The socket of a child Redis, in a directory that only this process's user can enter. Nobody else can connect to such a socket, or put
- * another one in its place.
- */
+/** The socket of a child Redis, in a directory that only this process's user can enter. Nobody else can connect to such a socket, or replace it. */
 final class ChildSocket {
     private static final Logger LOG = LoggerFactory.getLogger(ChildSocket.class);
     private static final String NAME = "redis.sock";
@@ -118,7 +115,10 @@ final class ChildSocket {
         return Files.getAttribute(file, "unix:uid", LinkOption.NOFOLLOW_LINKS).equals(ownUserId());
     }
 
-    /** Java tells only the user's name, which a user of a container may not have. Without {@code /proc}, a new file tells the id. */
+    /**
+     * The id of this process's user. Java reports only the user's name, which a user in a container may not have. Without {@code /proc}, the id is read from a
+     * new file.
+     */
     private static Object ownUserId() throws IOException {
         Matcher ids =
                 USER_IDS.matcher(Files.exists(STATUS) ? Files.readString(STATUS, StandardCharsets.ISO_8859_1) : "");

@@ -119,7 +119,9 @@ public record RedisBinary(Path executable, String version) {
         return new RedisBinary(executable, version.group(1));
     }
 
-    /** The shipped binary needs no library that could be missing. Java names the number of the error with which a start failed. */
+    /**
+     * Advice for a bundled Redis that doesn't run. The binary needs no library that could be missing. Java's message has the error number of the failed start.
+     */
     static String hint(String printed) {
         return DENIED.matcher(printed).find()
                 ? "see whether the file system of the data directory allows programs (noexec)"

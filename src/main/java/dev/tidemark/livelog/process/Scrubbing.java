@@ -8,8 +8,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Gets deleted streams out of the append-only file of our own Redis. That file has every command since its last rewrite, so only a rewrite
- * that begins after a deletion removes the events. Any thread may note a deletion; {@link #look} is called by one at a time.
+ * Removes deleted streams from the append-only file of our own Redis. That file has every command since its last rewrite, so only a rewrite that begins after a
+ * deletion removes the events. Any thread may record a deletion; calls of {@link #look} must not overlap.
  */
 public final class Scrubbing {
 
@@ -18,20 +18,20 @@ public final class Scrubbing {
     /** Longest pause between two rewrites while deleted streams wait. Each rewrite copies all that Redis holds. */
     private static final long PAUSE_MS_MAX = 3_600_000;
 
-    /** The same for the first one of a process, which doesn't know what the last process has left. */
+    /** Longest pause before the first rewrite of a process, which doesn't know what the previous process has left. */
     private static final long FIRST_PAUSE_MS_MAX = 60_000;
 
-    /** The Redis. Answers are empty if it doesn't give any. */
+    /** The commands that are sent to Redis. A result is empty if Redis doesn't respond. */
     public interface Redis {
-        /** The answer to {@code BGREWRITEAOF}. */
+        /** Sends {@code BGREWRITEAOF}, and returns the response. */
         Future<String> rewrite();
 
-        /** The same as {@link #rewrite}, with commands alone from now on. A snapshot would keep the trimmed entries of a partly used node. */
+        /** Like {@link #rewrite}, but Redis writes only commands from now on. A snapshot would keep the trimmed entries of a partly used node. */
         default Future<String> rewriteAsCommands() {
             return rewrite();
         }
 
-        /** The answer to {@code INFO persistence}. */
+        /** Sends {@code INFO persistence}, and returns the response. */
         Future<String> persistence();
 
         /** Removes the files that killed rewrites have left, if they are older than the last one that was asked for. */
@@ -60,12 +60,12 @@ public final class Scrubbing {
         notBeforeNs = clock.monotonicNs() + Math.min(pauseNs, FIRST_PAUSE_MS_MAX * 1_000_000);
     }
 
-    /** Notes that Redis has removed the keys of a stream. */
+    /** Records that Redis has removed the keys of a stream. */
     public void deleted() {
         deletions.incrementAndGet();
     }
 
-    /** Notes that erased events were trimmed, and asks for a rewrite now. The result tells whether that has ended. */
+    /** Records that erased events were trimmed, and makes a rewrite due now. The supplier returns true once that rewrite has finished. */
     public BooleanSupplier erased() {
         erased = Long.MAX_VALUE;
         long needed = deletions.incrementAndGet();
@@ -73,7 +73,7 @@ public final class Scrubbing {
         return () -> scrubbed >= needed;
     }
 
-    /** Begins a rewrite if one is due, or checks the one under way. Asks Redis nothing otherwise. */
+    /** Begins a rewrite if one is due, or checks the one under way. Sends no command otherwise. */
     public Future<?> look() {
         long before = deletions.get();
         if (scrubbing > scrubbed) {

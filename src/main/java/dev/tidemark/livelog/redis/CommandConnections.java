@@ -48,9 +48,8 @@ final class CommandConnections {
     }
 
     /**
-     * Calls {@code command} with one of the connections, on its event loop; the answer comes on the caller's context. There is no pool to wait
-     * for: a call goes to the connection with the fewest calls. If that one has too many, the call is refused at once. If that one is
-     * closed, a new connection is made.
+     * Calls {@code command} with one of the connections, on that connection's event loop; the result comes on the caller's context. A call never waits for a
+     * pool, but goes to the connection with the fewest calls. If that connection has too many, the call is refused at once. A closed connection is replaced.
      */
     <T> Future<T> use(Function<RedisRanges, Future<T>> command) {
         Slot slot = slots.stream()
@@ -73,7 +72,7 @@ final class CommandConnections {
     /** One connection on an event loop of its own, or the attempt to make one. */
     private final class Slot {
         private final ContextInternal context = ((VertxInternal) vertx).createEventLoopContext();
-        /** Number of unanswered calls; any thread. */
+        /** Number of calls in flight; any thread. */
         private final AtomicInteger calls = new AtomicInteger();
 
         // Written and read on the context only.

@@ -16,7 +16,7 @@ import io.vertx.redis.client.Response;
 import java.util.List;
 import java.util.Objects;
 
-/** Puts blanks in the place of erased events in a live log. Redis can't change an entry, so a script replaces the key by a copy. */
+/** Replaces erased events in a live log with blanks. Redis can't change an entry, so a script replaces the key by a copy. */
 final class EntryBlanking {
     /**
      * Replaces KEYS[1] by a copy, which is made in KEYS[2]. The key must have the mark ARGV[1] as its only consumer group, and at most ARGV[2]

@@ -11,14 +11,14 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Joins the commands that are sent in one turn of an event loop into one write. The Redis client flushes after each command, and a write
- * for each costs more than all the rest of sending, here and in Redis.
+ * Coalesces the commands that are sent in one iteration of an event loop into one write. The Redis client flushes after each command, and those writes cost
+ * more than all the rest of sending, here and in Redis.
  *
- * <p>The client has no setting for that and doesn't show its socket, so the socket is taken from a private field. If there is no such
- * field, as in another version of the client, every command has its own write as before.
+ * <p>The client has no setting for that and doesn't show its socket, so the socket is taken from a private field. If there is no such field, as in another
+ * version of the client, every command has its own write.
  *
- * <p>The client's own {@code batch} doesn't do, because it answers all commands or none. Nor does one script for several requests, because
- * its refusal would be that of all.
+ * <p>The client's own {@code batch} is unsuitable, because it returns the responses of all commands or of none. So is one script for several requests, because
+ * a refusal would fail them all.
  */
 final class JoinedWrites {
     private static final Logger LOG = LoggerFactory.getLogger(JoinedWrites.class);

@@ -9,25 +9,26 @@ import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Supplier;
 
 /**
- * The beats of a {@link PrefixOwner}, and the time after each in which no other node takes the shard. An owner that is paused or cut off
- * hears nothing of a take-over, so it calls a read complete only within that time.
+ * The heartbeats of a {@link PrefixOwner}, and the time after each in which no other node takes the shard. An owner that is paused or cut off doesn't learn of
+ * a take-over, so it calls a read complete only within that time.
  *
- * <p>A replica that lacks a beat may be promoted, and another node may take the shard there. So if the replicas have a witness, such a beat
- * counts only after the tier has shown no later owner. Any thread.
+ * <p>A replica that lacks a heartbeat may be promoted, and another node may take the shard there. So if the replicas have a witness, such a heartbeat counts
+ * only after the tier has shown no later owner. Any thread.
  */
 final class Lease {
-    /** One beat may be late by as long as the pause between two. */
+    /** Heartbeats in each lease. One heartbeat may be late by as long as the pause between two. */
     private static final int BEATS = 2;
 
     private final PrefixOwner owner;
     private final Replicas replicas;
     private final Clock clock;
 
-    // One of each at a time, because they may take longer than the pause between beats.
+    // At most one count of replicas and one listing of the tier at a time, because each may take longer than the pause
+    // between heartbeats.
     private final AtomicBoolean counting = new AtomicBoolean();
     private final AtomicBoolean listing = new AtomicBoolean();
 
-    /** The last beat of the timer. */
+    /** The last heartbeat that the timer has sent. */
     private volatile Future<?> last = Future.succeededFuture();
 
     /** Time at which the newest write that Redis has confirmed was sent. A response may be of any age. */
@@ -41,7 +42,7 @@ final class Lease {
     }
 
     /**
-     * Beats from now on, one at a time.
+     * Starts the periodic heartbeats, which never overlap.
      *
      * @param beat calls {@link #beat} on any connection
      * @return the timer
@@ -54,12 +55,12 @@ final class Lease {
         });
     }
 
-    /** Sends a write that a beat under way on another connection would undo. */
+    /** Sends a write after the heartbeat under way, which could otherwise undo the write from another connection. */
     Future<Void> afterBeat(Supplier<Future<Void>> write) {
         return last.transform(ended -> write.get());
     }
 
-    /** Sends a claim or a beat. The lease counts from now if that succeeds, unless the replicas have a witness. */
+    /** Sends a claim or a heartbeat. If that succeeds, the lease counts from now, unless the replicas have a witness. */
     Future<Void> renew(Supplier<Future<Void>> write) {
         long nowNs = clock.monotonicNs();
         return write.get().onSuccess(confirmed -> {
@@ -70,10 +71,10 @@ final class Lease {
     }
 
     /**
-     * Sends a beat, and then counts the replicas that have it. So it is known without appends, too, that some are missing or came back.
+     * Sends a heartbeat, and then counts the replicas that have it. So missing and returning replicas are noticed even without appends.
      *
      * @param redis the connection of the write
-     * @param afterCount comes after each count
+     * @param afterCount runs after each count
      * @return completes before the count
      */
     Future<Void> beat(Supplier<Future<Void>> write, Replicas.Commands redis, Supplier<Future<?>> afterCount) {

@@ -84,7 +84,7 @@ final class NeededCommands {
         });
     }
 
-    /** Fails with {@code failure}. If that is a refused command, the message names all that are missing. */
+    /** Fails with {@code failure}. If Redis has refused a command, the message also names all missing commands. */
     static <T> Future<T> explain(Throwable failure, RedisLink link, boolean waits) {
         if (!(failure instanceof LiveLogException refused) || !RedisErrors.isUnavailable(refused)) {
             return Future.failedFuture(failure);

@@ -15,7 +15,7 @@ record OwnConnection(Redis client, RedisConnection connection) {
     /**
      * Connects to one server, within the connect timeout. Every failure is a {@link dev.tidemark.livelog.LiveLogException}.
      *
-     * @param timeoutMs longest silence of Redis while a command is unanswered
+     * @param timeoutMs longest silence of Redis while a command awaits its response
      */
     static Future<OwnConnection> open(
             ContextInternal context, RedisSettings settings, long timeoutMs, ProtocolVersion protocol) {
@@ -37,7 +37,7 @@ record OwnConnection(Redis client, RedisConnection connection) {
                 });
     }
 
-    /** Fails if Redis wants a password and we have none. The client passes that refusal over while it connects. */
+    /** Fails if Redis wants a password and we have none. The client ignores that refusal while it connects. */
     private static Future<RedisConnection> loggedIn(RedisConnection connection, RedisAddress address) {
         return address.password() != null
                 ? Future.succeededFuture(connection)

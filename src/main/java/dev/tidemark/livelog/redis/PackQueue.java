@@ -18,15 +18,15 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Sends the packs of one connection. Redis forces its file after each large command that it reads, so appends that come while a command
- * with packs is unanswered go together as the next one, across streams. Each gets its own answer. Any other command of the connection
- * sends them first, so the order of the calls holds. On the link's event loop.
+ * Sends the packs of one connection. Redis fsyncs its file after each large command that it reads. So appends that arrive while a command with packs is in
+ * flight are sent together as the next command, across streams. Each append gets its own result. Any other command on the connection sends the waiting appends
+ * first, which keeps the order of the calls. Runs on the link's event loop.
  */
 final class PackQueue {
-    /** Size from which waiting appends go at once. A force takes little time beside the writing of so much. */
+    /** Size from which waiting appends are sent at once. An fsync takes little time compared with writing that much. */
     private static final int WAITING_BYTES_MAX = 1 << 20;
 
-    /** Appends below this size go at the end of the loop's turn, as a second command. Redis then has work as soon as its force ends. */
+    /** Appends below this size are sent at the end of the loop's iteration, as a second command. Redis then has work as soon as its fsync ends. */
     private static final int SMALL_BYTES = 4 << 10;
 
     private static final int PACK_OVERHEAD_BYTES = 300;
@@ -38,9 +38,9 @@ final class PackQueue {
      *   entry id of the first event   count   ( entry id  block  n  c  p ) × count
      * </pre>
      *
-     * An empty entry under the first event's id comes first, and is deleted at once. Redis refuses that one unless all events lie above
-     * the key's position. The rest can't fail then; see {@link Scripts#APPEND}. The answer has a text for each append: empty, or Redis's
-     * refusal. If Redis refuses the first append for a reason that isn't its key's, that is the answer to all.
+     * An empty entry under the first event's id comes first, and is deleted at once. Redis refuses that one unless all events lie above the key's position. The
+     * rest can't fail then; see {@link Scripts#APPEND}. The response has a text for each append: empty, or Redis's refusal. If Redis refuses the first append
+     * for a reason that isn't its key's, that refusal is the response to all.
      */
     static final String SCRIPT = """
             local at, answers = 1, {}
@@ -123,7 +123,7 @@ final class PackQueue {
         return taken;
     }
 
-    /** Waiting appends fail like those that were sent. So the keeper sends them again behind these, and doesn't refuse them. */
+    /** Fails the waiting appends like those that were sent. So the keeper sends them again after those, and doesn't refuse them. */
     private void fail(Throwable unknown) {
         takeWaiting().forEach(append -> append.answer.fail(unknown));
     }
@@ -137,7 +137,8 @@ final class PackQueue {
         unanswered++;
         link.write(request(sent), bytes).onComplete(done -> {
             unanswered--;
-            // Redis goes on while the answers are given. A closed link would answer the next ones before these.
+            // Keeps Redis busy while the results are delivered. A closed link would fail the next appends before these
+            // complete.
             if (link.isOpen()) {
                 send();
             }
@@ -167,7 +168,7 @@ final class PackQueue {
         return request;
     }
 
-    /** Null if the append is stored. */
+    /** The error for one append of a command; null if that append is stored. */
     private static @Nullable LiveLogException refusal(Append append, @Nullable Response answers, int i) {
         if (answers == null || answers.type() != ResponseType.MULTI || i >= answers.size()) {
             return new LiveLogException(Kind.UNKNOWN, "Redis answered an append with " + answers);

@@ -26,19 +26,19 @@ import org.slf4j.LoggerFactory;
 import org.slf4j.event.Level;
 
 /**
- * Makes sure that only one process uses the Redis prefix. Two processes must not append, fold and trim the same streams, so
- * {@code <prefix>:owner} names the one that does:
+ * Makes sure that only one process uses the Redis prefix. Two processes must not append, fold and trim the same streams, so {@code <prefix>:owner} names the
+ * one that does:
  *
  * <pre>
  *   &lt;id of the data directory&gt; &lt;token of the process&gt;/&lt;claim&gt;/&lt;beat&gt; &lt;where&gt; [after=&lt;epoch&gt;]
  * </pre>
  *
- * The beat moves twice in each {@link Lease}, and is {@code -} once the process has stopped. Every connection is checked before it is used. A process that
- * claims the prefix ends the connections of the previous owner, so that a paused owner can't write any more. When the paused one goes on,
- * it sees a higher claim than its own, and stops for good.
+ * The heartbeat number rises twice in each {@link Lease}, and is {@code -} once the process has stopped. Every connection is checked before it is used. A
+ * process that claims the prefix ends the connections of the previous owner, so that a paused owner can't write any more. When the paused owner resumes, it
+ * sees a higher claim than its own, and stops permanently.
  *
- * <p>A shard's new owner adds {@code after}, the epoch of the last owner that may have served, until it may serve or claim the tier itself.
- * So starts that fail hide nothing from the next one. Any thread.
+ * <p>A shard's new owner adds {@code after}, the epoch of the last owner that may have served, until it may serve or claim the tier itself. So starts that fail
+ * hide nothing from the next one. Any thread.
  */
 public final class PrefixOwner {
     private static final Logger LOG = LoggerFactory.getLogger(PrefixOwner.class);
@@ -58,7 +58,7 @@ public final class PrefixOwner {
     /** The lease of a single server, and the longest one of a shard. */
     public static final long LEASE_MS_MAX = 2_000;
 
-    /** Number of looks after which a beat that doesn't move is that of a dead process. */
+    /** Number of checks after which an unchanged heartbeat shows that its process is dead. */
     private static final int WATCHES = 6;
 
     private static final long WATCH_MS = 500;
@@ -92,13 +92,13 @@ public final class PrefixOwner {
     private final AtomicLong beat = new AtomicLong();
     private final AtomicLong confirmedBeat = new AtomicLong();
     private final List<Commands> links = new CopyOnWriteArrayList<>();
-    /** The connections of a chosen owner that may be in use. */
+    /** The connections of a chosen owner that have passed their check, and so may be in use. */
     private final List<Commands> passed = new CopyOnWriteArrayList<>();
-    /** The server that has taken the prefix from us for good; null if none has. */
+    /** The server that has taken the prefix from us permanently; null if none has. */
     private volatile @Nullable String taken;
     /** True if no connection of others was left after the last claim. */
     private volatile boolean alone;
-    /** True if the prefix was ours, but belonged to another process at the last look. */
+    /** True if the prefix was ours, but belonged to another process at the last check. */
     private volatile boolean elsewhere;
 
     private volatile boolean closed;
@@ -107,24 +107,24 @@ public final class PrefixOwner {
     @FunctionalInterface
     public interface Witness {
         /**
-         * Begins a new look. Completes on the caller's context, and fails if there is no response.
+         * Checks anew whether the shard has a later owner. Completes on the caller's context, and fails if there is no response.
          *
          * @param hasChanged true if Redis has another run or has lost our claim; false if it only doesn't report its run
          */
         Future<Boolean> hasSuccessor(boolean hasChanged);
 
-        /** Records that the owner goes on with this run of Redis. Comes before any use of that run, and fails if the owner must not use it. */
+        /** Records that the owner continues with this run of Redis. Must be called before any use of that run, and fails if the owner must not use it. */
         default Future<Void> moveTo(String run) {
             return Future.succeededFuture();
         }
     }
 
     /**
-     * An owner with an epoch was chosen: whoever has the prefix under a lower epoch loses it, and nobody under a higher one is disturbed. A
-     * chosen owner never takes the prefix back from another process, even if a failover undid its claim: the other one may have trimmed since.
+     * An owner with an epoch was chosen: whoever has the prefix under a lower epoch loses it, and nobody under a higher one is disturbed. A chosen owner never
+     * takes the prefix back from another process, even if a failover undid its claim: the other one may have trimmed since.
      *
      * @param id random id of our data directory, without blanks; a copy has the same
-     * @param where path of our data directory, with marks that tell it from a copy; nobody else runs there
+     * @param where path of our data directory, with marks that distinguish it from a copy; nobody else runs there
      * @param epoch rises with each owner; 0 if nobody chooses
      * @throws IllegalArgumentException if the id is empty or has blanks
      */
@@ -132,7 +132,7 @@ public final class PrefixOwner {
         this(id, where, epoch, LEASE_MS_MAX, hasChanged -> Future.succeededFuture(false));
     }
 
-    /** @param leaseMs time after a beat in which no other owner is chosen */
+    /** @param leaseMs time after a heartbeat in which no other owner is chosen */
     public PrefixOwner(String id, String where, long epoch, long leaseMs, Witness witness) {
         if (id.isEmpty() || id.chars().anyMatch(Character::isWhitespace)) {
             throw new IllegalArgumentException("the id of a data directory has no blanks: '" + id + "'");
@@ -164,10 +164,10 @@ public final class PrefixOwner {
         /** See {@link dev.tidemark.livelog.StoredEnds#history}. */
         Future<String> run();
 
-        /** Writes the key if its value begins so, and gives its value. */
+        /** Writes the key if its value has this beginning, and returns the resulting value. */
         Future<String> replaceOurs(String beginning, String value);
 
-        /** Writes the key unless it has changed, and gives its value. */
+        /** Writes the key if its value is still {@code found}, and returns the resulting value. */
         Future<String> replace(String found, String value);
 
         Future<?> forgetStreams();
@@ -177,7 +177,7 @@ public final class PrefixOwner {
 
         Future<?> pause(long ms);
 
-        /** The result of a step on this connection's context, or a failure after that time. The step goes on. */
+        /** The result of a step on this connection's context, or a failure after that time. The step itself isn't cancelled. */
         Future<Void> within(long ms, Future<Void> step);
     }
 
@@ -233,7 +233,7 @@ public final class PrefixOwner {
         return predecessor;
     }
 
-    /** Leaves {@code after} out of the beats that follow. */
+    /** Omits {@code after} from later heartbeats. */
     void dropPredecessor() {
         namesPredecessor = false;
     }
@@ -255,16 +255,16 @@ public final class PrefixOwner {
     // ---- new connections
 
     /**
-     * Checks that the prefix is ours, or claims a prefix that nobody else can be using. Fails and closes the link otherwise. Ends
-     * connections to another server: after a failover, an old primary may live on with another history. This one must answer first, because
-     * an old primary that came back may take itself for the present one for a moment, but answers nothing about our keys.
+     * Checks that the prefix is ours, or claims a prefix that nobody else can be using. Otherwise fails, and closes the link. Also ends our connections to any
+     * other server, because an old primary may live on with another history after a failover. The new link must respond first: an old primary that came back
+     * may believe for a moment that it is the current one, but responds to no command on our keys.
      */
     public Future<Void> check(RedisLink link) {
         Connection redis = new Connection(link);
         return check(redis).onFailure(unfit -> runs.released(redis).onComplete(unused -> link.close()));
     }
 
-    /** The same at the start. A failure leaves the link open, so that the caller can find the rights that Redis lacks. */
+    /** Like {@link #check(RedisLink)}, at the start. A failure leaves the link open, so that the caller can find the rights that Redis lacks. */
     Future<Void> checkFirst(RedisLink link) {
         return check(new Connection(link));
     }
@@ -380,14 +380,17 @@ public final class PrefixOwner {
         return Future.failedFuture(wasTaken());
     }
 
-    /** Until the witness responds, we can't find and mark the events that Redis has lost with our beats. */
+    /**
+     * Marks a possible loss if Redis has an older heartbeat than it had confirmed. Until the witness responds, we can't find and mark the lost events
+     * themselves.
+     */
     private Future<?> markIfOlder(Owner found, Commands redis) {
         boolean isOlder =
                 found.exists() && !found.beat.equals(STOPPED) && Long.parseLong(found.beat) < confirmedBeat.get();
         return isOlder && !isFenced() ? markLoss(found, redis) : Future.succeededFuture();
     }
 
-    /** Lets the next owner announce a gap, if Redis still has our claim as it was found. Our next beat takes that back. */
+    /** Makes the next owner report a gap, if Redis still has our claim as it was found. Our next heartbeat removes the mark. */
     private Future<?> markLoss(Owner ours, Commands redis) {
         return ours.exists() && ours.after == ours.claim
                 ? redis.replace(ours.text, ours.text + " after=0")
@@ -399,7 +402,7 @@ public final class PrefixOwner {
         return found.token.equals(token) && !isFenced() ? settle(found, redis) : look(redis);
     }
 
-    /** That is normal in a cluster, and the next owner can do what was asked. */
+    /** The error after a take-over. It is retryable, because take-overs are normal in a cluster, and the next owner can serve the request. */
     private LiveLogException wasTaken() {
         return new LiveLogException(Kind.NOT_NOW, "the shard was taken from this server by the one on " + taken);
     }
@@ -407,7 +410,7 @@ public final class PrefixOwner {
     /**
      * Decides whether a single server may use a connection that has found this value.
      *
-     * @param watched number of looks at another process's beat that hasn't moved
+     * @param watched number of checks that have found another process's heartbeat unchanged
      */
     private Future<Void> judge(String value, Commands redis, int watched) {
         Owner found = Owner.of(value);
@@ -423,7 +426,7 @@ public final class PrefixOwner {
                             + " is '" + found.text + "', ours is '" + id + " " + where
                             + "'; use another redis.prefix, or --take-prefix if the other one is gone for good");
         }
-        // Only one process can run at our place, and that is this one.
+        // Only one process can run in our data directory, and that is this one.
         boolean here = found.where.equals(where);
         if (taken != null || (claim.get() > 0 && found.claim >= claim.get() && !here)) {
             taken = found.where;
@@ -459,7 +462,7 @@ public final class PrefixOwner {
                 Kind.REFUSED, "the Redis prefix '" + redis.keys().prefix() + "' " + why));
     }
 
-    /** Claims the prefix if nobody was faster; gives the key's value. */
+    /** Claims the prefix unless another process was faster, and returns the key's value. */
     private Future<String> claim(Owner found, Commands redis) {
         long next = isChosen() ? epoch : Math.max(found.claim, claim.get()) + 1;
         settled.accumulateAndGet(next - 1, Math::min);
@@ -487,7 +490,7 @@ public final class PrefixOwner {
 
     // ---- while it is ours
 
-    /** Moves our beat, and checks that the prefix is still ours. If not, all connections end. */
+    /** Sends a heartbeat, and checks that the prefix is still ours. If not, all connections end. */
     Future<Void> beat(RedisLink link) {
         return beat(new Connection(link));
     }
@@ -528,7 +531,7 @@ public final class PrefixOwner {
         closed = true;
     }
 
-    /** Notes that nothing is written any more, so that the next process needn't watch our beat, or wait for the tier. */
+    /** Records that this process has stopped writing, so that the next process needn't watch our heartbeat, or wait for the tier. */
     Future<Void> release(RedisLink link) {
         return release(new Connection(link));
     }
@@ -547,8 +550,8 @@ public final class PrefixOwner {
     }
 
     /**
-     * Redis may forbid CLIENT. The beat still protects a single server then: a paused process that goes on sees within a second that the
-     * prefix isn't its own any more. That is too late for a chosen owner, whose predecessor may be at work.
+     * The {@link Commands} on one link. Redis may forbid {@code CLIENT}. The heartbeat still protects a single server then: a paused process that resumes sees
+     * within a second that it has lost the prefix. That is too late for a chosen owner, whose predecessor may still be writing.
      */
     private final class Connection implements Commands {
         private final RedisLink link;
@@ -654,7 +657,7 @@ public final class PrefixOwner {
                                     : Future.failedFuture(new LiveLogException(Kind.REFUSED, NO_FENCE))));
         }
 
-        /** Gives null if Redis forbids the command. */
+        /** Sends a {@code CLIENT} command; the result is null if Redis forbids it. */
         private Future<@Nullable Response> client(Object... arguments) {
             return link.ask(Request.cmd(Command.CLIENT, arguments));
         }

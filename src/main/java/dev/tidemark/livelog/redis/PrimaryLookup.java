@@ -19,8 +19,8 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The servers that know where the primary with our keys is: Redis Sentinels, or the nodes of a Redis Cluster. Both put a replica in the
- * place of a dead primary, so they are asked before each connection.
+ * The servers that know where the primary with our keys is: Redis Sentinels, or the nodes of a Redis Cluster. Both replace a dead primary with a replica, so
+ * they are asked before each connection.
  *
  * @param primary name of the primary in the configuration of the Sentinels; empty for a cluster
  * @param servers addresses of Sentinels or nodes
@@ -35,8 +35,8 @@ public record PrimaryLookup(String primary, List<RedisAddress> servers) {
     }
 
     /**
-     * Asks all servers at once, because one on a dead machine doesn't answer. The first address counts. Runs on an event loop, and takes at
-     * most the connect timeout.
+     * Asks all servers at once, because one on a dead machine doesn't respond. The first address that arrives is used. Runs on an event loop, and takes at most
+     * the connect timeout.
      */
     Future<RedisAddress> locate(Vertx vertx, RedisSettings settings) {
         Promise<RedisAddress> first = Promise.promise();

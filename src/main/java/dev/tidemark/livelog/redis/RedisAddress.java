@@ -180,7 +180,7 @@ public record RedisAddress(
         return nodes.get(0).at("", 0, new PrimaryLookup("", nodes));
     }
 
-    /** The same Redis with its place: log-in, database and TLS stay. */
+    /** The same Redis at another host and port: log-in, database and TLS stay. */
     RedisAddress at(String newHost, int newPort, @Nullable PrimaryLookup askedFor) {
         return new RedisAddress(scheme, newHost, newPort, path, user, password, database, tls, askedFor);
     }

@@ -131,7 +131,7 @@ final class RedisAppender extends RedisRanges implements StripeAppender {
     @Override
     public Future<Void> fence(StripeId stripe, Position fence) {
         Request request = Scripts.eval(Scripts.FENCE, names.live(stripe)).arg(Digits.ofEntryId(fence));
-        // What is found below the fence counts as acknowledged, so replicas must have that, too.
+        // Entries that are found below the fence count as acknowledged, so the replicas must have them too.
         return link.write(request, ID_BYTES).mapEmpty();
     }
 

@@ -25,7 +25,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class RedisClusterTable implements ClusterTable {
     private static final int CONNECT_MS = 2_000;
-    /** Longest silence of Redis while a call is unanswered. Then a new connection may do better. */
+    /** Longest silence of Redis while a call awaits its response. After that, a new connection may do better. */
     private static final int SILENCE_MS = 1_000;
 
     /** Wait for a replica after which the Sentinels are asked instead. */
@@ -82,7 +82,7 @@ public final class RedisClusterTable implements ClusterTable {
     }
 
     /**
-     * Ends a connection to a primary that may have been replaced; see {@link Replicas}. Epochs that a cut-off node gave itself there would beat those
+     * Ends a connection to a primary that may have been replaced; see {@link Replicas}. Epochs that a cut-off node assigned to itself there would outrank those
      * of the rightful owners later.
      */
     private Future<?> checkPrimary(RedisLink open) {

@@ -42,7 +42,7 @@ final class RedisErrors {
             "NOSCRIPT",
             "UNKILLABLE");
 
-    /** Answers after which another connection may fare better: to another server, or with other credentials. */
+    /** Error codes after which another connection may do better: to another server, or with other credentials. */
     private static final Set<String> ENDING = Set.of("READONLY", "NOAUTH", "MOVED", "ASK", "CLUSTERDOWN");
 
     private static final Pattern UNAVAILABLE = Pattern.compile(
@@ -50,14 +50,14 @@ final class RedisErrors {
 
     private RedisErrors() {}
 
-    /** True if {@code cause} is an answer of Redis, and not a failure of the connection. */
+    /** True if {@code cause} is an error response of Redis, and not a failure of the connection. */
     static boolean isAnswer(Throwable cause) {
         return cause instanceof Response answer
                 && answer.type() == ResponseType.ERROR
                 && !isOfClient(code(text(cause)));
     }
 
-    /** True for the Redis client's own answer to commands of a connection that broke. */
+    /** True for the error that the Redis client itself returns for the commands of a broken connection. */
     private static boolean isOfClient(String code) {
         return code.equals("CONNECTION_CLOSED") || code.equals("ILLEGAL_STATE");
     }
@@ -87,7 +87,7 @@ final class RedisErrors {
                 cause);
     }
 
-    /** The way out of a failed TLS handshake; empty for other failures. */
+    /** Advice for a failed TLS handshake; empty for other failures. */
     static String tlsAdvice(String failure) {
         if (failure.contains("certificate_required")) {
             return "; add cert=FILE&key=FILE to the URL";
@@ -97,7 +97,7 @@ final class RedisErrors {
         return failure.contains("certification path") ? "; add ca=FILE to the URL" : "";
     }
 
-    /** A failed TLS handshake tells its reason only in its innermost cause. */
+    /** A failure's message, with that of its innermost cause. Only there does a failed TLS handshake name its reason. */
     private static String withRootCause(Throwable failure) {
         Throwable root = failure;
         while (root.getCause() != null) {

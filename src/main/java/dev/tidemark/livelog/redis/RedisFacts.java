@@ -12,15 +12,15 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Facts that a Redis tells of itself. They decide whether it is fit for Tidemark: 6.2 or newer, with an append-only file and without
- * eviction. Facts that Redis doesn't tell (ACLs may forbid {@code INFO} and {@code CONFIG}) are allowed, with a warning.
+ * Facts that a Redis reports about itself. They decide whether that Redis is fit for Tidemark: 6.2 or newer, with an append-only file and without eviction.
+ * Facts that Redis doesn't report (ACLs may forbid {@code INFO} and {@code CONFIG}) are accepted, with a warning.
  *
  * @param product name and version for people, such as {@code Valkey 9.1.0}
  * @param version of Redis, such as {@code 6.2.11}; other products name one that they are compatible with
  * @param runId changes with every start of Redis
  * @param aof true if Redis keeps an append-only file
- * @param appendfsync {@code always}, {@code everysec}, {@code no}; {@code unknown} if Redis doesn't tell
- * @param policy the {@code maxmemory-policy}; {@code unknown} if Redis doesn't tell
+ * @param appendfsync {@code always}, {@code everysec}, {@code no}; {@code unknown} if Redis doesn't report it
+ * @param policy the {@code maxmemory-policy}; {@code unknown} if Redis doesn't report it
  * @param maxmemory bytes; 0 for no limit
  * @param usedMemory bytes that count against the limit
  * @param promoted true if Redis was a replica before: the newest entries of its master may not have reached it
@@ -39,7 +39,7 @@ public record RedisFacts(
         boolean promoted,
         boolean cluster,
         List<String> warnings) {
-    /** Stands for a fact that Redis doesn't tell. */
+    /** Stands for a fact that Redis doesn't report. */
     public static final String UNKNOWN = "unknown";
     /** A longer {@code cluster-node-timeout} gets a warning. */
     private static final long NODE_TIMEOUT_MS_MAX = 2_000;
@@ -94,7 +94,7 @@ public record RedisFacts(
         return link.ask(Request.cmd(Command.INFO).arg("memory")).map(section -> of(text(section), ""));
     }
 
-    /** The text, or the value of the name that was asked for. Empty if Redis forbids the question. */
+    /** A response as text, or the value in a pair of name and value. Empty if Redis has forbidden the command. */
     private static String text(@Nullable Response answer) {
         Response value = answer;
         if (answer != null && answer.type() == ResponseType.MULTI) {
@@ -104,10 +104,10 @@ public record RedisFacts(
     }
 
     /**
-     * Reads the answers.
+     * Parses the responses.
      *
-     * @param info answer to {@code INFO}; empty if that was refused
-     * @param appendfsync answer to {@code CONFIG GET}; empty if that was refused
+     * @param info response to {@code INFO}; empty if that was refused
+     * @param appendfsync response to {@code CONFIG GET}; empty if that was refused
      */
     static RedisFacts of(String info, String appendfsync) {
         Map<String, String> lines = new HashMap<>();

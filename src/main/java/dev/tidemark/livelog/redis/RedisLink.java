@@ -30,18 +30,17 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * One connection to Redis, confined to the event loop on which it was made. Commands are pipelined, answered in the order of the calls,
- * bounded in flight and watched. Every failure is a {@link LiveLogException} that says whether the command may have been executed.
+ * One connection to Redis, confined to the event loop on which it was made. Commands are pipelined, and complete in the order of the calls. Their number in
+ * flight is limited, and they time out. Every failure is a {@link LiveLogException} that says whether the command may have been executed.
  *
- * <p>The link has a Redis client of its own, because only closing the client closes a pooled connection for certain. The link also keeps
- * its own queue, and fails the commands in there by itself. So its promises hold even if the client doesn't notice that a connection is
- * gone.
+ * <p>The link has a Redis client of its own, because only closing the client closes a pooled connection for certain. The link also keeps its own queue, and
+ * fails the commands in there by itself. So its promises hold even if the client doesn't notice that a connection is gone.
  */
 public final class RedisLink {
     private static final Logger LOG = LoggerFactory.getLogger(RedisLink.class);
     /** Rough size of a small command on the wire. */
     private static final int SMALL_BYTES = 200;
-    /** Extra time for answers that wait in the socket (after a pause of this process) once the oldest command is overdue. */
+    /** Extra time once the oldest command is overdue, for responses that wait in the socket after a pause of this process. */
     private static final long GRACE_MS = 50;
 
     private final ContextInternal context;
@@ -53,7 +52,7 @@ public final class RedisLink {
     private final Runnable onClosed;
     private final ArrayDeque<SentCommand> queue = new ArrayDeque<>();
     private long bytesInFlight;
-    /** Time at which the command at the head of the queue became the one that Redis has to answer next. */
+    /** Time at which the oldest command in the queue became the next one that Redis must respond to. */
     private long waitingSinceNs;
 
     private @Nullable SentCommand overdue;
@@ -63,13 +62,13 @@ public final class RedisLink {
     private boolean retiring;
     private boolean delivering;
     private boolean matchesByOrder;
-    /** The replicas that must have a write before it is answered; null if none must. */
+    /** The replicas that must have a write before it completes; null if none must. */
     private @Nullable Replicas replicas;
 
     private boolean asksReplicas;
     private Runnable beforeEach = () -> {};
     private Consumer<Throwable> afterAll = unknown -> {};
-    /** Takes the time of each command. */
+    /** Records the duration of each command. */
     private DurationHistogram times = new DurationHistogram();
 
     private RedisLink(
@@ -91,7 +90,7 @@ public final class RedisLink {
     /**
      * Connects and logs in, on the current event loop. Takes at most the connect timeout, and as long again if the primary is looked up.
      *
-     * @param timeoutMs longest silence of Redis while a command is unanswered
+     * @param timeoutMs longest silence of Redis while a command awaits its response
      * @param onClosed called once on that loop when the connection is gone for whatever reason but {@link #close}
      */
     public static Future<RedisLink> connect(
@@ -102,7 +101,7 @@ public final class RedisLink {
     /**
      * Connects like {@link #connect(Vertx, RedisSettings, long, Clock, Runnable)}.
      *
-     * @param pushes gets what Redis says without being asked; null if nobody wants that
+     * @param pushes receives Redis's push messages; null if none are wanted
      */
     public static Future<RedisLink> connect(
             Vertx vertx,
@@ -129,7 +128,7 @@ public final class RedisLink {
                         .compose(PrimaryLookup::confirm);
     }
 
-    /** Calls {@code command} with a connection of its own, on any event loop. The answer comes on the caller's context. */
+    /** Calls {@code command} with a connection of its own, on any event loop. The result comes on the caller's context. */
     public static <T> Future<T> once(
             Vertx vertx, RedisSettings settings, Clock clock, Function<RedisLink, Future<T>> command) {
         Promise<T> promise = ((VertxInternal) vertx).getOrCreateContext().promise();
@@ -141,7 +140,7 @@ public final class RedisLink {
         return promise.future();
     }
 
-    /** Calls {@code command} with this connection, and closes it then. Any thread; the answer comes on the caller's context. */
+    /** Calls {@code command} with this connection, and then closes the connection. Any thread; the result comes on the caller's context. */
     <T> Future<T> once(Function<RedisLink, Future<T>> command) {
         Promise<T> promise = context.owner().getOrCreateContext().promise();
         context.succeededFuture(this).compose(command).andThen(done -> close()).onComplete(promise);
@@ -149,10 +148,11 @@ public final class RedisLink {
     }
 
     /**
-     * Hands what Redis says by itself to {@code pushes}.
+     * Passes Redis's push messages to {@code pushes}.
      *
-     * <p>The Redis client (5.2.3) takes such a message for the answer to the oldest command, drops it from there, and is one answer behind
-     * from then on; the last one comes here. So answers are matched by their order, and not by the command that the client names.
+     * <p>The Redis client (5.2.3) mistakes a push message for the response to the oldest command, and removes that command from its queue. From then on the
+     * client is off by one response, and the last response arrives at this handler. So responses are matched by their order, and not by the command that the
+     * client names.
      */
     private void hear(Handler<Response> pushes) {
         matchesByOrder = true;
@@ -168,7 +168,7 @@ public final class RedisLink {
         });
     }
 
-    /** The command that an answer belongs to. */
+    /** The command that a response belongs to. */
     private SentCommand asked(SentCommand named) {
         if (matchesByOrder) {
             for (SentCommand sent : queue) {
@@ -191,14 +191,14 @@ public final class RedisLink {
         return this;
     }
 
-    /** Asks Redis something on an unused connection now and then, because the client closes a connection on which nothing comes in. */
+    /** Sends a {@code PING} on an unused connection, because the client closes a connection on which nothing arrives. */
     private void ping() {
         if (isOpen() && queue.isEmpty()) {
             send(Request.cmd(Command.PING)).onFailure(error -> LOG.debug("No answer to a PING", error));
         }
     }
 
-    /** The exception for an error inside an answer, such as that of {@code EXEC}. */
+    /** The exception for an error inside a response, such as that of {@code EXEC}. */
     public static LiveLogException asException(Throwable error) {
         return RedisErrors.of(error);
     }
@@ -209,7 +209,7 @@ public final class RedisLink {
     }
 
     /**
-     * Takes the one who holds commands back.
+     * Registers a queue that holds commands back.
      *
      * @param send sends them; called before any other command
      * @param fail fails them; called when the connection is gone, after all others have failed
@@ -258,7 +258,7 @@ public final class RedisLink {
         return send(request, SMALL_BYTES);
     }
 
-    /** Sends a small command that Redis may forbid. Then the answer is null. */
+    /** Sends a small command that Redis may forbid. The result is null in that case. */
     public Future<@Nullable Response> ask(Request request) {
         return send(request)
                 .recover(failure -> failure instanceof LiveLogException told && told.kind() == Kind.REFUSED
@@ -281,7 +281,7 @@ public final class RedisLink {
         return replicas == null ? "" : replicas.delay();
     }
 
-    /** Sends a write like {@link #send(Request, long)}, and answers when as many replicas have it as must. */
+    /** Sends a write like {@link #send(Request, long)}, and completes once the required number of replicas have it. */
     Future<@Nullable Response> write(Request request, long bytes) {
         Replicas wanted = replicas;
         if (wanted != null && wanted.refuseAppends()) {
@@ -335,8 +335,8 @@ public final class RedisLink {
     }
 
     /**
-     * Sends one {@code WAIT} behind the writes of this turn of the event loop, unless one is unanswered. Redis executes nothing else of this
-     * connection meanwhile, so the next one is for all writes that come until then.
+     * Sends one {@code WAIT} after the writes of this iteration of the event loop, unless one is in flight. Redis executes nothing else on this connection
+     * meanwhile, so the next {@code WAIT} covers all writes that arrive until then.
      */
     private void askReplicas() {
         Replicas asked = replicas;
@@ -360,7 +360,7 @@ public final class RedisLink {
         boolean enough = asked.counted(count);
         waitingSinceNs = clock.monotonicNs();
         for (SentCommand sent : queue) {
-            // Redis answers in order, so a write without an answer came after the question.
+            // Redis responds in order, so a write without a response was sent after the WAIT.
             if (sent.answer != null && sent.outcome() == null && (enough || asked.areMissing())) {
                 sent.unreplicated = false;
                 if (!enough && asked.refuseAppends()) {
@@ -390,7 +390,7 @@ public final class RedisLink {
         }
     }
 
-    /** Sends script and command again. Later commands may be executed before this one, but are answered after it. */
+    /** Sends script and command again. Later commands may be executed before this one, but complete after it. */
     private void resend(SentCommand sent) {
         sent.resent = true;
         for (Request load : List.of(Scripts.load(Scripts.APPEND), Scripts.load(PackQueue.SCRIPT))) {
@@ -435,7 +435,7 @@ public final class RedisLink {
         }
     }
 
-    /** Closes the connection if Redis has been silent for too long. Runs only while a command is unanswered. */
+    /** Closes the connection if Redis has been silent for too long. Runs only while a command awaits its response. */
     private void look() {
         watched = false;
         SentCommand head = queue.peek();
@@ -456,7 +456,7 @@ public final class RedisLink {
         }
     }
 
-    /** Ends a connection that must not be used any more, and tells its user. */
+    /** Ends a connection that must not be used any more, and notifies its user. */
     void lost(String why) {
         if (open) {
             shut("the connection to Redis at " + settings.address() + " broke: " + why);
@@ -464,7 +464,7 @@ public final class RedisLink {
         }
     }
 
-    /** Closes the connection. The outcome of unanswered commands is unknown. */
+    /** Closes the connection. The outcome of the commands in flight is unknown. */
     public void close() {
         if (open) {
             shut("the connection to Redis was closed");

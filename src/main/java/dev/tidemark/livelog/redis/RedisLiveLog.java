@@ -33,9 +33,9 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The live log in Redis. Keepers get connections of their own ({@link #connect}). Reads, trims and admin commands share a few others, so
- * that a deep read doesn't delay an append. Any thread may call; futures complete on the caller's context. No call waits for a Redis that
- * is away: calls fail within the timeouts, and the next call tries to connect again.
+ * The live log in Redis. Keepers get connections of their own ({@link #connect}). Reads, trims and admin commands share a few others, so that a deep read
+ * doesn't delay an append. Any thread may call; futures complete on the caller's context. No call waits for an unreachable Redis: calls fail within the
+ * timeouts, and the next call tries to connect again.
  */
 public final class RedisLiveLog implements LiveLog {
     /** Longest time that a clean stop spends on giving the prefix up in Redis. */
@@ -57,7 +57,7 @@ public final class RedisLiveLog implements LiveLog {
     private final Clock clock;
     private final CommandConnections connections;
     private final Lease lease;
-    /** The timer of the beat; negative before {@link #open}. */
+    /** The timer of the heartbeat; negative before {@link #open}. */
     private volatile long beat = -1;
 
     /** The server on which the prefix was claimed. */
@@ -366,7 +366,7 @@ public final class RedisLiveLog implements LiveLog {
         return use(redis -> HashScan.read(redis.link, hash));
     }
 
-    /** Reads names and values, which come in turn. Don't look them up by name: the client searches the whole answer for each one. */
+    /** Reads alternating names and values. Don't look them up by name: the client searches the whole response for each one. */
     static Map<String, String> pairs(@Nullable Response hash) {
         Map<String, String> pairs = new HashMap<>();
         for (int i = 0; hash != null && i + 1 < hash.size(); i += 2) {
@@ -508,7 +508,7 @@ public final class RedisLiveLog implements LiveLog {
         return connections.isClosed();
     }
 
-    /** Gives null if Redis forbids the command. */
+    /** Sends a command; the result is null if Redis forbids it. */
     Future<@Nullable Response> ask(Request request) {
         return use(redis -> redis.link.ask(request));
     }

@@ -25,8 +25,8 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reads ranges and the state of stripes over one link. After each part of a page ({@link PageWalk}), the key is asked whose live log it is,
- * so that entries of another stripe are never given.
+ * Reads ranges and the state of stripes over one link. After each part of a page ({@link PageWalk}), the key's mark is checked, so that entries of another
+ * stripe are never returned.
  */
 class RedisRanges implements LiveLogReader {
     private static final byte[] COUNT = EntryCodec.ascii("COUNT");
@@ -176,7 +176,7 @@ class RedisRanges implements LiveLogReader {
                 end.packedAfter());
     }
 
-    /** Reads an entry id in an answer of Redis. */
+    /** Parses an entry id in a response of Redis. */
     static Position position(Buffer text) {
         Position position = EntryDecoder.position(text);
         if (position == null) {

@@ -13,9 +13,9 @@ import java.util.concurrent.TimeUnit;
  * @param keys names of the keys, with {@code redis.prefix}; in a cluster they are all in one slot
  * @param safety what Redis must do for the safety of events
  * @param connectMs longest time for a connection, log-in and checks included
- * @param commandMs longest silence of Redis while an append is unanswered (1 ms more for each 8 KiB of it); then its connection is closed
+ * @param commandMs longest silence of Redis while an append awaits its response (1 ms more for each 8 KiB of it); then its connection is closed
  * @param readMs the same for reads, trims and admin commands
- * @param commandsMax greatest number of commands without an answer on one connection; more are refused at once
+ * @param commandsMax greatest number of commands in flight on one connection; more are refused at once
  * @param bytesMax greatest number of bytes of these commands; a single command may be larger
  */
 public record RedisSettings(

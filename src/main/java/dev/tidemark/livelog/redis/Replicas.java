@@ -11,19 +11,19 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The replicas that must have an event before it is acknowledged ({@code redis.replicas}). Redis tells their number in answer to
- * {@code WAIT}. If there were too few for some seconds, they count as missing. Then events are acknowledged without them, or refused
- * ({@code redis.replicas_missing}). All connections share what is known. Any thread.
+ * The replicas that must have an event before it is acknowledged ({@code redis.replicas}). Redis reports their number in response to {@code WAIT}. If there
+ * were too few for some seconds, they count as missing. Then events are acknowledged without them, or refused ({@code redis.replicas_missing}). All connections
+ * share what is known. Any thread.
  *
- * <p>A primary that is cut off has no replicas either, and another node may write the same shard on its successor. So a shard goes on
- * without replicas only while most Sentinels name its primary, and only once its {@link Witness} knows of that.
+ * <p>A primary that is cut off has no replicas either, and another node may write the same shard on its successor. So a shard continues without replicas only
+ * while most Sentinels name its primary, and only once its {@link Witness} knows of that.
  */
 public final class Replicas {
     /** Time with too few replicas after which they count as missing. */
     private static final long MISSING_MS = 3_000;
     /** Time that replicas still get to follow a new primary. Clients have already waited for the failover then. */
     private static final long FOLLOW_MS = 1_000;
-    /** Time that distant replicas get before Redis tells how many there are. */
+    /** Time that distant replicas get before Redis reports how many there are. */
     private static final long ANSWER_MS = 500;
 
     /** Time after which a replica that has disconnected is taken for removed, if {@code redis.replicas} doesn't need it. */
@@ -90,9 +90,9 @@ public final class Replicas {
     }
 
     /**
-     * The question how many replicas have all that was written before. Redis answers when there are enough, or after a moment.
+     * The {@code WAIT} command that counts the replicas which have all earlier writes. Redis responds when there are enough, or after a moment.
      *
-     * @param silenceMsMax time without an answer after which the connection is closed
+     * @param silenceMsMax time without a response after which the connection is closed
      */
     Request question(long silenceMsMax) {
         return question(asked(), silenceMsMax);
@@ -121,7 +121,7 @@ public final class Replicas {
         return seen;
     }
 
-    /** Replaces that number: by 0 for a new run, or by the number that an earlier owner has seen. */
+    /** Replaces the number of {@link #seen}: by 0 for a new run, or by the number that an earlier owner has seen. */
     public synchronized void expect(int replicas) {
         seen = replicas;
         allSeenNs = clock.monotonicNs();
@@ -183,12 +183,12 @@ public final class Replicas {
         return isVoteDue() && !elected;
     }
 
-    /** Takes the result of asking the Sentinels. */
+    /** Records the Sentinels' vote. */
     void voted(boolean forOurPrimary) {
         elected = forOurPrimary;
     }
 
-    /** Takes an answer to {@link #question}; true if there are enough. */
+    /** Records a response to {@link #question}; true if there are enough replicas. */
     @CanIgnoreReturnValue
     boolean counted(int replicas) {
         boolean enough = replicas >= wanted;
@@ -245,7 +245,7 @@ public final class Replicas {
         return new LiveLogException(kind, lack());
     }
 
-    /** Names the lack from the first count on that finds too few replicas, while writes still wait for them; else empty. */
+    /** Describes the lack of replicas, from the first count that finds too few, even while writes still wait for them; otherwise empty. */
     String delay() {
         return lackingSinceNs == null ? "" : lack();
     }

@@ -21,10 +21,10 @@ final class RunCheck {
     private static final String WAITS =
             "Redis has changed, so the shard waits for object storage to rule out another owner";
 
-    /** Longest wait of a connection's user. The question stays open after that. */
+    /** Longest wait of a connection's user. The witness's check continues after that. */
     private static final long PATIENCE_MS = 3_000;
 
-    /** Pause after a question that has failed. */
+    /** Pause after a check that has failed. */
     private static final long ASK_AGAIN_MS = 500;
 
     /** The last run of Redis on which we were the newest owner; empty if Redis doesn't report its run. */
@@ -45,14 +45,14 @@ final class RunCheck {
         return !run.isEmpty() && run.equals(known) && !hasLeft;
     }
 
-    /** Notes the run of a new connection. True if it is the first one with another run than the known one. */
+    /** Records the run of a new connection. True if this is the first connection that finds another run than the known one. */
     synchronized boolean leaves(String run) {
         boolean isFirst = !hasLeft && !run.isEmpty() && !run.equals(known);
         hasLeft |= isFirst;
         return isFirst;
     }
 
-    /** Notes a run on which we have just made our claim, or have had no successor since it began. */
+    /** Records a run on which we have just made our claim, or have had no successor since the run began. */
     synchronized void accept(String run) {
         known = run;
         hasLeft = false;
@@ -64,11 +64,11 @@ final class RunCheck {
     }
 
     /**
-     * Asks the witness, or waits for the connection that does. That one's question may have begun before this connection looked at Redis.
+     * Asks the witness, or waits for the connection that is asking. That connection's check may have begun before this one read from Redis.
      *
      * @param hasChanged false if Redis only doesn't report its run
      * @param ask asks, and acts on the response
-     * @return true if this connection has asked; otherwise it must look at Redis again
+     * @return true if this connection has asked; otherwise the connection must check Redis again
      */
     Future<Boolean> ask(Commands redis, boolean hasChanged, Supplier<Future<Void>> ask) {
         Promise<Void> ours = Promise.promise();
@@ -97,7 +97,7 @@ final class RunCheck {
         return redis.within(PATIENCE_MS, present).map(asks).recover(failure -> refuse(redis, failure));
     }
 
-    /** Also for a beat that has succeeded, because its connection has passed. */
+    /** Ends the wait for the witness. Also called after a successful heartbeat, whose connection has passed its check. */
     synchronized void endWait() {
         waits = false;
         isLogged = false;

@@ -23,10 +23,10 @@ public final class Scripts {
      *   count  width  name 1 … name width  ( entry id  value 1 … value width ) × count     … next run
      * </pre>
      *
-     * The first XADD fails before anything is written. The ones behind it have rising ids in a stream that exists, and Redis checks memory,
-     * role and disk only before a script's first write. If one fails all the same, the answer says so, and counts as unknown. Nil stands
-     * for a missing key. No more than one entry is on Lua's stack at a time. Most entries have two fields. These are given to XADD without
-     * a table in between, which saves a tenth of Redis's time.
+     * The first XADD fails before anything is written. The later ones have rising ids in a stream that exists, and Redis checks memory, role and disk only
+     * before a script's first write. If one fails all the same, the response says so, and counts as unknown. Nil stands for a missing key. No more than one
+     * entry is on Lua's stack at a time. Most entries have two fields. These are passed to XADD without a table in between, which saves a tenth of Redis's
+     * time.
      */
     static final String APPEND = """
             local argv, key, pcall, type = ARGV, KEYS[1], redis.pcall, type
@@ -76,8 +76,8 @@ public final class Scripts {
             """;
 
     /**
-     * Function {@code owner(key, mark)}: gives {@code mark} if the key's consumer groups have it, else the mark of another stripe, else an
-     * empty text; see {@link LiveLogKeys#mark}.
+     * Function {@code owner(key, mark)}: returns {@code mark} if the key's consumer groups have it, else the mark of another stripe, else an empty text; see
+     * {@link LiveLogKeys#mark}.
      */
     private static final String OWNER = """
             local function owner(key, mark)
@@ -105,7 +105,7 @@ public final class Scripts {
             return 0
             """;
 
-    /** Like {@link #CREATE}, and gives a new key the position ARGV[2]. The trim lets a full Redis allow the other writes. */
+    /** Like {@link #CREATE}, and sets the last id of a new key to ARGV[2]. The trim lets a full Redis allow the other writes. */
     static final String WAKE = """
             if redis.call('EXISTS', KEYS[1]) == 1 then return 0 end
             redis.pcall('XTRIM', KEYS[1], 'MINID', '=', '0-0')
@@ -122,9 +122,9 @@ public final class Scripts {
             """;
 
     /**
-     * Renames a stream that doesn't have the mark ARGV[1]. Answers its new name, its present mark and its length; nil if the key stays, or
-     * if there is none. A stream without any mark gets this one in three cases: the stream is empty, has the entry ARGV[2] with the ordinal
-     * ARGV[3], or ARGV[3] is negative. The trim removes nothing, but after a trim a full Redis allows the other writes.
+     * Renames a stream that doesn't have the mark ARGV[1]. Returns its new name, its present mark and its length; nil if the key stays, or if there is none. A
+     * stream without any mark gets this one in three cases: the stream is empty, has the entry ARGV[2] with the ordinal ARGV[3], or ARGV[3] is negative. The
+     * trim removes nothing, but after a trim a full Redis allows the other writes.
      */
     static final String PROVE = OWNER + """
             local kind = redis.call('TYPE', KEYS[1]).ok
@@ -164,7 +164,7 @@ public final class Scripts {
             end
             """;
 
-    /** Trims a stream below ARGV[2] if it has the mark ARGV[1]. Answers the number of removed events. */
+    /** Trims a stream below ARGV[2] if it has the mark ARGV[1]. Returns the number of removed events. */
     static final String TRIM = OWNER + COUNTS + """
             if redis.call('EXISTS', KEYS[1]) == 0 then return 0 end
             if owner(KEYS[1], ARGV[1]) ~= ARGV[1] then
@@ -191,8 +191,8 @@ public final class Scripts {
             """;
 
     /**
-     * Moves entries of a stream to its quarantine: copies them with their id, and with their fields as far as ARGV[2] bytes reach, then
-     * removes them. The quarantine keeps the newest ARGV[1]. Answers the number of moved entries.
+     * Moves entries of a stream to its quarantine: copies them with their id, and with their fields as far as ARGV[2] bytes reach, then removes them. The
+     * quarantine keeps the newest ARGV[1]. Returns the number of moved entries.
      */
     static final String QUARANTINE = """
             local moved = 0
@@ -220,7 +220,7 @@ public final class Scripts {
             return moved
             """;
 
-    /** Copies up to ARGV[3] entries from ARGV[1] to ARGV[2] to another key. Answers the id of the last one; nil if there was none. */
+    /** Copies up to ARGV[3] entries from ARGV[1] to ARGV[2] to another key. Returns the id of the last one; nil if there was none. */
     static final String COPY_ENTRIES = """
             local entries = redis.call('XRANGE', KEYS[1], ARGV[1], ARGV[2], 'COUNT', ARGV[3])
             for e = 1, #entries do
@@ -245,8 +245,8 @@ public final class Scripts {
             """;
 
     /**
-     * Makes ARGV[2] the owner if ARGV[1] still is; gives the present owner. The old value is deleted first, because a full Redis refuses
-     * only the first write of a script, but never a deletion.
+     * Makes ARGV[2] the owner if ARGV[1] still is; returns the present owner. The old value is deleted first, because a full Redis refuses only the first write
+     * of a script, but never a deletion.
      */
     static final String CLAIM = """
             local found = redis.call('GET', KEYS[1]) or ''
@@ -258,7 +258,7 @@ public final class Scripts {
             return ARGV[2]
             """;
 
-    /** Makes ARGV[2] the owner if the present one begins with ARGV[1]; gives the present owner, or nothing. */
+    /** Makes ARGV[2] the owner if the present one begins with ARGV[1]; returns the present owner, or nothing. */
     static final String BEAT = """
             local found = redis.call('GET', KEYS[1])
             if found and string.sub(found, 1, string.len(ARGV[1])) == ARGV[1] then
@@ -295,9 +295,9 @@ public final class Scripts {
             """;
 
     /**
-     * Writes the line ARGV[2] of the node ARGV[1] of a cluster, or removes it if the line is empty. Answers the whole table: nodes and their
-     * lines in turn, then shards and their rows, the time, and the ids of the last removed nodes, each with a line feed.
-     * The deletion comes first for a full Redis, see {@link #CLAIM}.
+     * Writes the line ARGV[2] of the node ARGV[1] of a cluster, or removes it if the line is empty. Returns the whole table: alternating nodes and their lines,
+     * then shards and their rows, the time, and the ids of the last removed nodes, each with a line feed. The deletion comes first for a full Redis, see
+     * {@link #CLAIM}.
      */
     static final String CLUSTER_BEAT = """
             local had = redis.call('HDEL', KEYS[1], ARGV[1])
@@ -311,7 +311,7 @@ public final class Scripts {
             return {redis.call('HGETALL', KEYS[1]), redis.call('HGETALL', KEYS[2]), redis.call('TIME'), removed}
             """;
 
-    /** Writes the row ARGV[3] of the shard ARGV[1] of a cluster, unless its epoch is above ARGV[2]. Answers the row as it is then. */
+    /** Writes the row ARGV[3] of the shard ARGV[1] of a cluster, unless its epoch is above ARGV[2]. Returns the resulting row. */
     static final String CLUSTER_GIVE = """
             local row = redis.call('HGET', KEYS[1], ARGV[1])
             if row and tonumber(string.match(row, '^%d+') or 0) > tonumber(ARGV[2]) then return row end
@@ -324,7 +324,7 @@ public final class Scripts {
 
     private Scripts() {}
 
-    /** {@code SCRIPT LOAD} of a script that is called by its SHA-1, as those of appends are. Redis answers with that. */
+    /** {@code SCRIPT LOAD} of a script that is called by its SHA-1, as those of appends are. Redis responds with the SHA-1. */
     static Request load(String script) {
         return Request.cmd(Command.SCRIPT).arg("LOAD").arg(script);
     }

@@ -6,7 +6,7 @@ import io.vertx.redis.client.Request;
 import io.vertx.redis.client.Response;
 import org.jspecify.annotations.Nullable;
 
-/** A command of a {@link RedisLink} that its caller has no answer to. On the link's event loop. */
+/** A command of a {@link RedisLink} whose caller still waits for the result. Used on the link's event loop. */
 final class SentCommand {
     final Request request;
     final long bytes;
@@ -15,7 +15,7 @@ final class SentCommand {
     boolean resent;
     /** True for a write that too few replicas have, as far as is known. */
     boolean unreplicated;
-    /** The answer of Redis; null before that. */
+    /** Redis's response; null until it arrives. */
     @Nullable
     AsyncResult<Response> answer;
 
@@ -26,7 +26,7 @@ final class SentCommand {
         this.promise = promise;
     }
 
-    /** The answer, if the caller may get it; else null. */
+    /** The response, if the caller may get it now; otherwise null. */
     @Nullable
     AsyncResult<Response> outcome() {
         AsyncResult<Response> said = answer;

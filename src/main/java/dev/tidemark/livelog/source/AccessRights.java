@@ -4,7 +4,7 @@ import dev.tidemark.livelog.LiveLogException;
 import java.util.regex.Pattern;
 
 /**
- * The rights that a source's user needs, as the command that gives them. An error about a missing right shows it.
+ * The rights that a source's user needs, as the command that grants them. An error about a missing right shows it.
  *
  * @param user name of the user
  * @param version Redis's version; empty if it isn't known
@@ -19,7 +19,7 @@ record AccessRights(String user, String version) {
     private static final Pattern REFUSAL =
             Pattern.compile("NOPERM|ACL failure in script|The user executing the script can't");
 
-    /** Things that need rights. */
+    /** The operations that need rights. */
     enum Use {
         READ,
         TRIM,
@@ -28,13 +28,13 @@ record AccessRights(String user, String version) {
 
     /** The whole command for one key or a pattern of keys. */
     String command(String keys, Use use) {
-        // Only Redis 7 tells reading from writing.
+        // Only Redis 7 distinguishes read access from write access.
         boolean readOnly = use != Use.TRIM && !version.startsWith("6.");
         return "ACL SETUSER " + user + " on >… " + (readOnly ? "%R~" : "~") + keys + READ
                 + (use == Use.TRIM ? TRIM : "") + (use == Use.FIND ? FIND : "");
     }
 
-    /** Says what is missing if an error is about rights; all other errors stay as they are. */
+    /** Adds the missing rights to an error about rights; all other errors stay as they are. */
     Throwable explained(Throwable error, String keys, Use use) {
         return error instanceof LiveLogException refused
                         && REFUSAL.matcher(String.valueOf(refused.getMessage())).find()

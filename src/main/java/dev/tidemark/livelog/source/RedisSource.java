@@ -19,7 +19,7 @@ import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/** Connections to the Redis of other programs that are told of changes. */
+/** The connections to another program's Redis, over which that Redis reports changed keys. */
 final class RedisSource implements SourceLink {
     private static final String FOUND_AT_ONCE = "1000";
 
@@ -30,7 +30,7 @@ final class RedisSource implements SourceLink {
     /**
      * One connection.
      *
-     * @param untracked the reason why Redis doesn't tell of changes; empty if it does
+     * @param untracked the reason why Redis doesn't report changes; empty if it does
      */
     record Connection(RedisLink link, AccessRights rights, String untracked, List<String> warnings) {
         Connection {
@@ -39,8 +39,8 @@ final class RedisSource implements SourceLink {
     }
 
     /**
-     * @param read is told of changes of the keys that are read over it
-     * @param told is told of changes of all keys that begin with one of {@code prefixes}
+     * @param read is notified of changes to the keys that are read over it
+     * @param told is notified of changes to all keys that begin with one of {@code prefixes}
      */
     RedisSource(Connection read, Connection told, List<String> prefixes) {
         this.read = read;
@@ -48,7 +48,7 @@ final class RedisSource implements SourceLink {
         this.prefixes = List.copyOf(prefixes);
     }
 
-    /** The connection over which a key is read, so that Redis tells of its changes once. */
+    /** The connection over which a key is read, so that Redis reports each change only once. */
     private RedisLink link(String key) {
         return (prefixes.stream().anyMatch(key::startsWith) ? told : read).link;
     }
@@ -105,7 +105,7 @@ final class RedisSource implements SourceLink {
         return ask(key, anchor, count, List.of());
     }
 
-    /** Asks for the counters of a key, its entries and more, in one step. */
+    /** Reads a key's counters and entries, and runs further commands, in one transaction. */
     private Future<@Nullable SourceKey> ask(String key, Position from, int count, List<Request> more) {
         List<Request> questions = Stream.concat(
                         Stream.of(Request.cmd(Command.XINFO).arg("STREAM").arg(key), range(key, from, count)),
@@ -135,7 +135,7 @@ final class RedisSource implements SourceLink {
                 .recover(error -> explained(error, key, Use.READ));
     }
 
-    /** A refused command fails the whole, but only its own answer says why. */
+    /** A refused command fails the whole transaction, but only its own response says why. */
     private static Throwable firstError(Future<?> begun, List<Future<@Nullable Response>> queued, Throwable whole) {
         return Stream.concat(Stream.of(begun), queued.stream())
                 .filter(Future::failed)

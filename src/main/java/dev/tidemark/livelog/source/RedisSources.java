@@ -18,12 +18,12 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Connects to one Redis of other programs. Each connection asks to be told of changes ({@code CLIENT TRACKING}). Redis may refuse that, or
- * not speak RESP3, the only protocol that has a place for it. Then the connection works all the same, and says so.
+ * Connects to one Redis of other programs. Each connection asks to be notified of changes ({@code CLIENT TRACKING}). Redis may refuse that, or may not speak
+ * RESP3, the only protocol with push messages. The connection then works without notifications, and reports the reason.
  */
 public final class RedisSources implements SourceLink.Connector {
     private static final int CONNECT_MS = 3_000;
-    /** Longest silence of Redis while it owes an answer. An unused connection is asked about as often. */
+    /** Longest silence of Redis while a response is due. An unused connection is pinged about as often. */
     private static final int SILENCE_MS = 5_000;
 
     private final Vertx vertx;
@@ -39,8 +39,8 @@ public final class RedisSources implements SourceLink.Connector {
     /**
      * {@inheritDoc}
      *
-     * <p>Redis tells either of all keys with some beginnings or of keys that were read, so the latter have a connection of their own. If one
-     * of the two breaks, both are closed.
+     * <p>On one connection, Redis reports changes either of all keys with some prefixes or of the keys that were read, so the latter have a connection of their
+     * own. If one of the two breaks, both are closed.
      */
     @Override
     public Future<SourceLink> connect(SourceLink.Listener listener, List<String> prefixes) {
@@ -70,7 +70,7 @@ public final class RedisSources implements SourceLink.Connector {
                 }));
     }
 
-    /** The connections of one listener, which hears only once that they are gone. */
+    /** The connections of one listener, which is notified only once when they close. */
     private static final class Connections {
         private final SourceLink.Listener listener;
         private final List<RedisLink> links = new ArrayList<>();
@@ -92,7 +92,7 @@ public final class RedisSources implements SourceLink.Connector {
             links.forEach(RedisLink::close);
         }
 
-        /** Reads {@code invalidate} and the keys; null stands for all of them. */
+        /** Handles an {@code invalidate} push message. Null instead of its keys stands for all keys. */
         void tell(@Nullable Response push) {
             if (push == null
                     || push.type() != ResponseType.PUSH
@@ -129,7 +129,7 @@ public final class RedisSources implements SourceLink.Connector {
         return error instanceof LiveLogException failure && failure.kind().isAnswer();
     }
 
-    /** Asks to be told of changes. Returns the reason why that isn't possible; empty if it is. */
+    /** Asks Redis to report changes. Returns the reason why that isn't possible; empty on success. */
     private static Future<String> track(
             RedisLink link, List<String> prefixes, @Nullable Response hello, AccessRights rights) {
         if (hello == null || !hello.containsKey("proto") || !"3".equals(String.valueOf(hello.get("proto")))) {

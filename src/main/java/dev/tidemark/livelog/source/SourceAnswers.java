@@ -13,7 +13,7 @@ import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** Reads Redis's answers about the streams of other programs. */
+/** Parses Redis's responses about the streams of other programs. */
 final class SourceAnswers {
     private SourceAnswers() {}
 
@@ -41,9 +41,9 @@ final class SourceAnswers {
     }
 
     /**
-     * Reads the answers to one poll.
+     * Parses the responses to one poll.
      *
-     * @param answers those to {@code XINFO STREAM} and the range; in a full poll also the older entry and {@code XINFO GROUPS}
+     * @param answers the responses to {@code XINFO STREAM} and the range; in a full poll also the older entry and {@code XINFO GROUPS}
      */
     static SourceKey key(Response answers, int asked) {
         Response info = list(answers.get(0));
@@ -68,7 +68,7 @@ final class SourceAnswers {
         return groups;
     }
 
-    /** Reads the answer to {@code XINFO STREAM key FULL COUNT 1}, which has the oldest pending entry of each group. */
+    /** Parses the response to {@code XINFO STREAM key FULL COUNT 1}, which has the oldest pending entry of each group. */
     static SourceGroups allGroups(@Nullable Response answer) {
         Response info = list(answer);
         Response all = list(info.get("groups"));

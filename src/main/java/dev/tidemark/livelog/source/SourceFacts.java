@@ -7,11 +7,11 @@ import io.vertx.redis.client.Request;
 import java.util.ArrayList;
 import java.util.List;
 
-/** Settings with which the Redis of other programs may lose entries before they are read. They are only looked at. */
+/** Finds settings with which the Redis of other programs may lose entries before they are read. The settings are never changed. */
 final class SourceFacts {
     private SourceFacts() {}
 
-    /** A sentence for each such setting. There is none if Redis forbids the question. */
+    /** A warning for each setting that may lose entries, from {@code INFO}. */
     static Future<List<String>> warnings(RedisLink link) {
         return link.send(Request.cmd(Command.INFO)).map(info -> warnings(String.valueOf(info)));
     }

@@ -16,11 +16,11 @@ import org.jspecify.annotations.Nullable;
  *  bound = min(window, W, and of each consumer group: last-delivered-id and lowest pending id)
  * </pre>
  *
- * Ids are compared as decimal text, because Lua's numbers are exact only up to 2^53. Redis removes whole nodes of a stream quickly, and
- * stops after a number of them. Only when no whole node is left to go, the rest is trimmed exactly.
+ * Ids are compared as decimal text, because Lua's numbers are exact only up to 2^53. Redis removes whole nodes of a stream quickly, and stops after a number of
+ * them. Only when no whole node is left to go, the rest is trimmed exactly.
  *
- * <p>Our consumer group proves that the key is the one that was archived. It is only made in a key that has the entry at W, because the key
- * may have been written anew since the last poll.
+ * <p>Our consumer group shows that the key is the one that was archived. It is only made in a key that has the entry at W, because the key may have been
+ * recreated since the last poll.
  */
 final class TrimScript {
     private static final String SCRIPT = """
