@@ -27,12 +27,12 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Checks every request before a route sees it: framing, host, origin, expectations. The checks of {@code Host} and {@code Origin} keep away
- * other web pages, and host names that an attacker has pointed to this machine. Names are compared whole, never by containment.
+ * Checks every request before a route sees it: framing, host, origin, expectations. The checks of {@code Host} and {@code Origin} refuse other sites' pages,
+ * and host names that an attacker has pointed to this machine. Names must match exactly, never as substrings.
  */
 final class Admission {
     private static final Logger LOG = LoggerFactory.getLogger(Admission.class);
-    /** Refusals that were logged, by any event loop. */
+    /** The refusals that were logged already. Shared by all event loops. */
     private static final Set<String> LOGGED = ConcurrentHashMap.newKeySet();
 
     private static final int LOGGED_MAX = 100;
@@ -42,14 +42,14 @@ final class Admission {
     private static final String PREFLIGHT_HEADERS = "Content-Type, Content-Encoding, Accept, Authorization, Event-Time,"
             + " If-Match, If-None-Match, Idempotency-Key, Producer-Id, Producer-Epoch, Producer-Seq, Last-Event-ID, "
             + MeantStream.HEADER;
-    /** An allowed page may send any header: those of tracing, and the attributes of a CloudEvent, have free names. */
+    /** Matches any header name. An allowed page may send any header, because tracing headers and CloudEvent attributes have arbitrary names. */
     private static final Pattern HEADER_NAME = Pattern.compile("[\\w!#$%&'*+.^`|~-]+");
 
     private static final String EXPOSED_HEADERS =
             "Retry-After, Producer-Expected-Seq, Event-Id, Event-At, Event-Time, Tidemark-Parts, Tidemark-Hint";
 
     private static final CharSequence FETCH_SITE = HttpHeaders.createOptimized("sec-fetch-site");
-    /** Header that tells what a browser will do with the answer. */
+    /** The header that says what a browser will do with the response. */
     static final CharSequence FETCH_DESTINATION = HttpHeaders.createOptimized("sec-fetch-dest");
 
     private static final Set<String> DATA_DESTINATIONS = Set.of("empty", "document", "websocket");
@@ -81,7 +81,7 @@ final class Admission {
     }
 
     /**
-     * True if the request may be handled. Otherwise it has been answered already.
+     * Returns true if the request may be handled; false if this method has responded to it already.
      *
      * @throws Problem if the host or the origin isn't ours
      */
@@ -139,13 +139,13 @@ final class Admission {
         }
     }
 
-    /** An address as it stands in a {@code Host} header, where IPv6 has brackets. Each address has one spelling here. */
+    /** Returns an address as a {@code Host} header writes it, with brackets for IPv6, and in one canonical spelling. */
     private static String inAuthority(String address) {
         byte[] ipv6 = address.indexOf(':') < 0 ? null : NetUtil.createByteArrayFromIpAddressString(address);
         return ipv6 == null ? address.toLowerCase(Locale.ROOT) : "[" + NetUtil.bytesToIpAddress(ipv6) + "]";
     }
 
-    /** Host in lower case and port, -1 if none was given; null if the text is anything else. */
+    /** Parses a host and a port, with the host in lower case and -1 for a missing port. Returns null for any other text. */
     private static @Nullable HostAndPort parseOrNull(String written) {
         HostAndPort parsed = HostAndPort.parseAuthority(written.toLowerCase(Locale.ROOT), -1);
         return parsed == null || parsed.host().isEmpty()
@@ -156,8 +156,8 @@ final class Admission {
     // ---- origins
 
     /**
-     * Checks which page made the request, and adds CORS headers for an allowed one. Without {@code Origin}, as browsers ask for the images,
-     * scripts and frames of a page, the {@code Sec-Fetch-Site} header tells. Programs other than browsers send neither.
+     * Checks which page made the request, and adds CORS headers for an allowed one. Browsers send no {@code Origin} for a page's images, scripts and frames, so
+     * {@code Sec-Fetch-Site} decides then. Programs other than browsers send neither header.
      */
     private void checkOrigin(Exchange exchange, @Nullable String host) {
         String origin = exchange.onlyHeader(RequestHeader.ORIGIN);
@@ -168,8 +168,7 @@ final class Admission {
                 allowForeign(exchange, origin, normal);
             }
         } else if (isImageOfAllowedPage(exchange)) {
-            // Browsers send Sec-Fetch-Dest only over HTTPS and to localhost. The route goes by it, also on another
-            // node.
+            // Browsers send Sec-Fetch-Dest only over HTTPS and to localhost. Set it here, because the route depends on it, also on another node.
             exchange.request.headers().set(FETCH_DESTINATION, "image");
             dropPassword(exchange);
         } else if (site != null && !site.equals("same-origin") && !site.equals("none") && !opensAPage(exchange)) {
@@ -180,7 +179,7 @@ final class Admission {
         }
     }
 
-    /** True if the page came from the host that is asked. A page of HTTPS reaches a plain server through a proxy that ends TLS. */
+    /** True if the page came from the host of this request. An HTTPS page may reach a plain server through a proxy that terminates TLS. */
     private static boolean isOwn(String origin, String host, boolean tls) {
         return origin.equals(normalOriginOrNull("https://" + host))
                 || (!tls && origin.equals(normalOriginOrNull("http://" + host)));
@@ -226,13 +225,13 @@ final class Admission {
         headers.set(HttpHeaders.VARY, "Origin");
         if ((exchange.target.isBelowStream("/events") || exchange.target.path().equals(ManyRoute.PATH))
                 && !exchange.onlyReads()) {
-            // A beacon always asks to send credentials. None of them counts as a token.
+            // A beacon always asks to send credentials. Allowing that is safe, because none of them is accepted as a token.
             headers.set("access-control-allow-credentials", "true");
         }
         dropPassword(exchange);
     }
 
-    /** The refusal of a host or an origin. Each is logged once, because a browser doesn't show its user or the page why. */
+    /** Builds the refusal of a host or an origin. Each refusal is logged once, because a browser shows the reason neither to its user nor to the page. */
     private static Problem foreign(String detail) {
         if (LOGGED.size() < LOGGED_MAX && LOGGED.add(detail)) {
             LOG.warn("refused a request: {}", detail);
@@ -254,14 +253,14 @@ final class Admission {
         }
     }
 
-    /** True if somebody follows a link to here. That is allowed, because the page with the link learns nothing about the answer. */
+    /** True if a user follows a link to this server. That is allowed, because the page with the link learns nothing about the response. */
     private static boolean opensAPage(Exchange exchange) {
         return "navigate".equals(exchange.request.getHeader("sec-fetch-mode"))
                 && "document".equals(exchange.request.getHeader(FETCH_DESTINATION))
                 && (exchange.request.method().equals(HttpMethod.GET) || exchange.isHead());
     }
 
-    /** Scheme, host and port in one form, without the default port; null if the text isn't an origin. */
+    /** Normalizes an origin to scheme, host and port, without the default port. Returns null if the text isn't an origin. */
     private static @Nullable String normalOriginOrNull(String origin) {
         int end = origin.indexOf("://");
         HostAndPort authority = end < 0 ? null : parseOrNull(origin.substring(end + 3));
@@ -274,7 +273,7 @@ final class Admission {
         return scheme + "://" + authority.host() + (port < 0 || port == defaultPort ? "" : ":" + port);
     }
 
-    /** Answers a browser that asks whether a page of an allowed origin may make a request. True if the request was such a question. */
+    /** Responds to a CORS preflight request. Returns true if the request was one. */
     private static boolean isPreflight(Exchange exchange) {
         boolean preflight = exchange.request.method().equals(HttpMethod.OPTIONS)
                 && exchange.request.headers().contains("origin")

@@ -16,10 +16,11 @@ import io.vertx.core.http.HttpHeaders;
 import java.util.List;
 
 /**
- * Routes for backups: {@code GET …/record} gives the record of a stream, and {@code GET …/segment?after=EVT…} what is archived behind an
- * event, packed. The command {@code tidemark backup} checks and stores both, so the server needs no access to the backup. With {@code journal=true},
- * a route is about the journal of the stream's groups, which has no name that a path could hold. The same goes for
- * {@code checkpoints=true}, and the journal of a collection or of one of its members.
+ * Routes for backups. {@code GET …/record} returns the record of a stream, and {@code GET …/segment?after=EVT…} returns the archived events after an id, packed
+ * as a segment. The command {@code tidemark backup} checks and stores both, so the server needs no access to the backup.
+ *
+ * <p>Hidden streams have no name that a path could hold, so parameters select them. {@code journal=true} selects the journal of the stream's groups, and {@code
+ * checkpoints=true} the checkpoints of a collection or of one of its members.
  */
 final class BackupRoutes {
     static final String JOURNAL = "journal";
@@ -31,7 +32,7 @@ final class BackupRoutes {
         this.backend = backend;
     }
 
-    /** The stream, or its journal if the query asks for that. */
+    /** Returns the stream that the query selects: the stream itself, its journal, or its checkpoints. */
     static StreamName meant(StreamName stream, Parameters parameters) {
         boolean meansCheckpoints = parameters.flag(CHECKPOINTS, false);
         if (!parameters.flag(JOURNAL, false)) {
@@ -75,13 +76,13 @@ final class BackupRoutes {
                 }));
     }
 
-    /** The position of an event id, also of one that Redis gave in an adopted stream. */
+    /** Parses an event id, in Tidemark's form or in Redis's form for an adopted stream. */
     private static Position position(String id) {
         Position ofRedis = Position.parseOrNull(id);
         return ofRedis == null ? EventId.parse(id).position() : ofRedis;
     }
 
-    /** Writes a piece, and asks for the next one when the client can take it. */
+    /** Writes a piece, and reads the next one when the client is ready for more. */
     private static void write(Exchange exchange, StreamCopy copy, byte[] piece) {
         if (piece.length == 0) {
             exchange.last(Accept.JSON, new JsonOut(0));

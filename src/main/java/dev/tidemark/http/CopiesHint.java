@@ -6,7 +6,7 @@ import java.nio.charset.StandardCharsets;
 import java.util.List;
 import java.util.stream.Collectors;
 
-/** Names the collections that keep the events of a stream after an erasure or a deletion. */
+/** Builds the hint that names the collections which keep copies of a stream's events after an erasure or a deletion. */
 final class CopiesHint {
     static final String HEADER = "Tidemark-Hint";
 
@@ -20,7 +20,7 @@ final class CopiesHint {
                         .collect(Collectors.joining(", "));
     }
 
-    /** The text for {@link #HEADER}: {@code %} and all beyond ASCII are percent-encoded. */
+    /** The text for {@link #HEADER}: {@code %} and all bytes beyond ASCII are percent-encoded. */
     static String encoded(List<String> collections, Caller caller) {
         StringBuilder value = new StringBuilder();
         for (byte b : text(collections, caller).getBytes(StandardCharsets.UTF_8)) {

@@ -13,7 +13,7 @@ import java.util.List;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** The routes that erase events. Whatever is unclear in a request erases nothing. */
+/** The routes that erase events. An ambiguous request is refused, and erases nothing. */
 final class EraseRoutes {
     private static final Logger LOG = LoggerFactory.getLogger(EraseRoutes.class);
     private final Erasures erasures;

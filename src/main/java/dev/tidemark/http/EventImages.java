@@ -26,9 +26,9 @@ final class EventImages {
     }
 
     /**
-     * Tells browsers which pages may use the answer with an event of this type.
+     * Sets the headers that decide which pages may use a response with an event of this type.
      *
-     * @throws Problem if an image is asked for, and the event is none
+     * @throws Problem if an image is requested, and the event isn't one
      */
     static void guard(Exchange exchange, String type) {
         boolean asked = isAskedFor(exchange);

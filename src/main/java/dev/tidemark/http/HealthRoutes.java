@@ -68,7 +68,7 @@ final class HealthRoutes {
         exchange.document(200, YAML, SOME_MINUTES, ASYNCAPI);
     }
 
-    /** Answers a browser with the console, and everybody else with an overview of the paths. */
+    /** Responds to a browser with the console, and to other clients with an overview of the paths. */
     void home(Exchange exchange) {
         String accepted = exchange.request.getHeader(HttpHeaders.ACCEPT);
         exchange.response.headers().add(HttpHeaders.VARY, "Accept");
@@ -92,17 +92,17 @@ final class HealthRoutes {
         return scrape.text();
     }
 
-    /** Answers 200. That says only that the process answers. */
+    /** Responds with 200, which shows only that the process is running. */
     void live(Exchange exchange) {
         exchange.json(200, new JsonOut(32).ascii("{\"status\":\"ok\"}"));
     }
 
-    /** Answers 200, or 503 with the same body if a check fails. Details name streams, so they are for administrators. */
+    /** Responds with 200, or with 503 if a check fails. Only administrators get the details, because these name streams. */
     void ready(Exchange exchange) {
         report(exchange, health.checks());
     }
 
-    /** Like {@link #ready}, but a new node also fails until it has had its share of the shards. */
+    /** Like {@link #ready}, but a new node also fails until it has received its share of the shards. */
     void settled(Exchange exchange) {
         String awaited = health.unsettled();
         List<Check> checks = new ArrayList<>(health.checks());

@@ -47,15 +47,15 @@ import org.slf4j.LoggerFactory;
 import org.slf4j.event.Level;
 
 /**
- * The HTTP edge: one verticle for each event loop, all on the same port. Checks where a request comes from and goes to, watches deadlines,
- * and hands requests to {@link Routes}. All state of an edge belongs to its event loop.
+ * The HTTP edge: one verticle for each event loop, all on the same port. Checks a request's origin and host, enforces deadlines, and passes requests to {@link
+ * Routes}. All state of an edge belongs to its event loop.
  */
 public final class HttpEdge extends VerticleBase {
     private static final Logger LOG = LoggerFactory.getLogger(HttpEdge.class);
     private static final long TICK_MS = 100;
-    /** The tick while no client asks for anything, so that a server without load is woken seldom. */
+    /** Interval of ticks while there are no requests, so that a server without load is seldom woken. */
     private static final long TICK_MS_QUIET = 1_000;
-    /** Ticks that go on at the usual pace after the last request. Meanwhile the figures about open connections become zero. */
+    /** Number of ticks that keep the usual interval after the last request. In that time the metrics of open connections fall to zero. */
     private static final int QUIET_TICKS_MAX = 20;
 
     public final HttpOptions options;
@@ -86,9 +86,9 @@ public final class HttpEdge extends VerticleBase {
     private int quietTicks = QUIET_TICKS_MAX;
 
     /**
-     * An edge for one event loop. Several edges may share a port.
+     * Creates an edge for one event loop. Several edges may share a port.
      *
-     * @param cluster null for a server of its own
+     * @param cluster null for a single server
      * @throws IllegalArgumentException naming an option that is wrong
      */
     public HttpEdge(
@@ -121,7 +121,7 @@ public final class HttpEdge extends VerticleBase {
         return bodies;
     }
 
-    /** Figures about the followers of this edge. Any thread. */
+    /** The metrics of this edge's followers. Any thread. */
     public FollowFigures followFigures() {
         return follow.figures;
     }
@@ -189,7 +189,7 @@ public final class HttpEdge extends VerticleBase {
         peers.put(connection, peer);
         tickSoon();
         connection.closeHandler(v -> peers.remove(connection));
-        // Clients that go away are normal, but a lack of memory for a client is an error.
+        // A client that disconnects is normal, but a lack of memory for a client is an error.
         connection.exceptionHandler(e -> LOG.atLevel(e instanceof Error ? Level.ERROR : Level.DEBUG)
                 .setCause(e)
                 .log("a connection failed"));
@@ -244,7 +244,7 @@ public final class HttpEdge extends VerticleBase {
         cancelTick = Beats.next(context, ms, this::tick);
     }
 
-    /** Ticks at the usual pace again after a quiet time. */
+    /** Returns to the usual interval of ticks after a quiet time. */
     private void tickSoon() {
         if (quietTicks >= QUIET_TICKS_MAX) {
             cancelTick.run();
@@ -271,7 +271,10 @@ public final class HttpEdge extends VerticleBase {
         });
     }
 
-    /** A node that stops still forwards, but each answer is the last of its connection. So clients move on without an error. */
+    /**
+     * Offers a request to the cluster's {@link Front}, and returns true if that handles it. A stopping node still forwards, but closes each connection after
+     * its response. So clients move to another node without an error.
+     */
     private boolean isForwarded(Exchange exchange) {
         if (front == null) {
             return false;
@@ -282,7 +285,7 @@ public final class HttpEdge extends VerticleBase {
         return front.takes(exchange);
     }
 
-    /** Begins an exchange; null if its connection takes no further request. */
+    /** Begins an exchange; null if its connection accepts no further request. */
     private @Nullable Exchange begin(HttpServerRequest request) {
         ClientConnection peer = peers.get(request.connection());
         if (peer == null || peer.ending()) {
@@ -294,14 +297,14 @@ public final class HttpEdge extends VerticleBase {
         return exchange;
     }
 
-    /** Answers input that the decoder couldn't turn into a request. Vert.x closes the connection after the answer. */
+    /** Responds to input that the decoder couldn't turn into a request. Vert.x closes the connection after the response. */
     private void handleInvalid(HttpServerRequest request) {
         Exchange exchange = begin(request);
         if (exchange != null) {
             exchange.response.putHeader(HttpHeaders.CONNECTION, HttpHeaders.CLOSE);
             if (request.decoderResult().cause() instanceof TooLongHttpHeaderException
                     && !options.allowedOrigins().isEmpty()) {
-                // The header Origin may lie in the part that wasn't read. This response tells nothing but the limit.
+                // The header Origin may lie in the part that wasn't read. This response reveals nothing but the limit.
                 exchange.response.putHeader(HttpHeaders.ACCESS_CONTROL_ALLOW_ORIGIN, "*");
             }
             exchange.refuse(ProblemJson.ofInvalid(request.decoderResult().cause(), options.headerBytesMax()));
@@ -313,12 +316,9 @@ public final class HttpEdge extends VerticleBase {
         peers.remove(peer.connection);
     }
 
-    // ---- the end
+    // ---- shutdown
 
-    /**
-     * Shuts down within the close timeout. Takes no new request, tells followers where to resume, waits for the answers under way, and
-     * closes.
-     */
+    /** Shuts down within the close timeout. Refuses new requests, sends followers their cursors, waits for running responses, and closes. */
     @Override
     public Future<?> stop() {
         stopping = true;

@@ -9,9 +9,8 @@ import org.jspecify.annotations.Nullable;
  * Address and limits of the HTTP edge. The server's configuration has checked them.
  *
  * @param host address to listen on
- * @param port TCP port, which the edges of one Vert.x instance share; 0 takes a free one for this edge alone
- * @param hosts names that a {@code Host} header may have, besides the loopback ones and the listen address; if a port is given, that must
- *     match too
+ * @param port TCP port, which the edges of one Vert.x instance share; 0 picks a free one for this edge alone
+ * @param hosts names that a {@code Host} header may have, besides the loopback ones and the listen address; if a port is given, that must match too
  * @param allowedOrigins origins ({@code scheme://host[:port]}) that may use CORS and WebSocket besides the server's own
  * @param limits greatest sizes of bodies and answers
  * @param headerBytesMax most bytes of headers; more get 431
@@ -43,8 +42,8 @@ public record HttpOptions(
     }
 
     /**
-     * The options of the listener for other nodes. Their requests have some more headers than those of their clients, and they show the
-     * cluster's secret in place of a certificate.
+     * Returns the options of the listener for other nodes. A node's requests have a few more headers than its clients' requests, and present the cluster's
+     * secret instead of a certificate.
      */
     public HttpOptions forNodes(String nodeHost, int nodePort, boolean encrypted) {
         return new HttpOptions(
@@ -64,14 +63,14 @@ public record HttpOptions(
     /**
      * Time limits in milliseconds.
      *
-     * @param idleMs time for a connection to send a whole request head, from the start or the last answer on
+     * @param idleMs time for a connection to send a whole request head, counted from its start or from the last response
      * @param bodyMs time for a request body to arrive, plus a second for each 64 KiB that came
-     * @param lingerMs time for which the rest of a refused body is read away before the connection is closed
+     * @param lingerMs time for which the rest of a refused body is read and discarded before the connection is closed
      * @param heartbeatMs silence after which a subscriber gets a heartbeat, unless it chooses another time
      * @param pingMs interval of WebSocket pings
-     * @param pongMs time in which a ping must be answered
+     * @param pongMs time in which a pong must follow a ping
      * @param closeMs time that a shutdown, or the closing of one WebSocket, may take
-     * @param partMs time for which a shutdown leaves unused connections open, so that a request under way is answered and not cut off
+     * @param partMs time for which a shutdown leaves unused connections open, so that a request in flight gets its response and isn't cut off
      * @param longPollMs longest wait of a long poll
      */
     public record Timeouts(

@@ -18,7 +18,11 @@ record ListPage(
         List<String> folders,
         @Nullable String next) {
 
-    /** @param readable prefixes of the streams that the caller may see */
+    /**
+     * Builds the page for a query.
+     *
+     * @param readable prefixes of the streams that the caller may see
+     */
     static ListPage find(Ingest ingest, List<String> readable, ListQuery query) {
         NameRange range = query.range();
         List<StreamInfo> found = entries(ingest, range.within(readable), query, query.limit() + 1);
@@ -37,7 +41,7 @@ record ListPage(
         return new ListPage(streams, folders, found.size() > query.limit() ? last : null);
     }
 
-    /** The first streams of the query, with only one of each folder. */
+    /** Lists the first streams that match the query, with only one stream of each folder. */
     private static List<StreamInfo> entries(Ingest ingest, List<String> prefixes, ListQuery query, int limit) {
         NameRange range = query.range();
         if (!query.part().isEmpty()) {

@@ -8,7 +8,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * The query of a list of streams.
  *
- * @param part text that the names have in them, in lower or upper case
+ * @param part text that the names must contain, ignoring case
  * @param limit greatest number of streams
  * @param withSeam true if each stream is shown with its seam
  */

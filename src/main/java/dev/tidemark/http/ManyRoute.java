@@ -23,7 +23,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
 
-/** {@code POST /v1/events}: appends to many streams. Status 200 or 201 means that all parts are stored, because many senders look only at the status. */
+/** {@code POST /v1/events}: appends to many streams. Status 200 or 201 means that all parts are stored, because many senders check only the status. */
 final class ManyRoute {
     static final String PATH = "/v1/events";
 
@@ -32,9 +32,9 @@ final class ManyRoute {
     private static final CharSequence TAKES_PARTS = HttpHeaders.createOptimized("tidemark-parts");
     /** Usual size of a part in the response. */
     private static final int PART_BYTES = 180;
-    /** Time for which shared parts may stand still before the others get their response. */
+    /** Time for which parts of a shared request may make no progress on a cluster's node, before the response is sent with the other parts' outcomes. */
     private static final long NODE_STILL_MS = 500;
-    /** A single server has no unreachable shard. It is probably busy, and retries would add to that. */
+    /** Like {@link #NODE_STILL_MS}, for a single server. That has no unreachable shard, so it is probably just busy, and retries would add to its load. */
     private static final long SERVER_STILL_MS = 3_000;
 
     private final Backend backend;
@@ -86,7 +86,7 @@ final class ManyRoute {
                                 exchange::answered)));
     }
 
-    /** Only writers get memory for a body. */
+    /** Checks that the caller may write to some stream, so that only writers get memory for a body. */
     private static Caller writer(Exchange exchange) {
         Caller caller = exchange.caller();
         caller.mustBeKnown();
@@ -120,7 +120,7 @@ final class ManyRoute {
         });
     }
 
-    /** Tells a client that its appends may share requests, if every node takes these. */
+    /** Announces in a header that appends may share requests, if every node accepts such requests. */
     static void announceParts(Exchange exchange, Backend backend) {
         Backend.Spreading cluster = backend.spreading();
         if (cluster == null || cluster.shards().allTakeParts()) {
@@ -167,7 +167,7 @@ final class ManyRoute {
         return json.ascii("]");
     }
 
-    /** The problem of the whole request. It is retryable if any part's problem is. */
+    /** Builds the problem of the whole request, which is retryable if any part's problem is. */
     private static Problem summary(List<PartOutcome.Failed> failed, int parts) {
         PartOutcome.Failed shown = failed.stream()
                 .filter(part -> part.problem().kind().retryable())

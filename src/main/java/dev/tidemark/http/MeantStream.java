@@ -6,16 +6,19 @@ import dev.tidemark.http.exchange.RequestTarget;
 import io.vertx.core.http.HttpHeaders;
 
 /**
- * Notices that a proxy has rewritten a stream's name. A proxy that decodes {@code %2F} turns the stream {@code orders/audit} into the audit
- * of {@code orders}, and {@code a/../b} into the stream {@code b}. The path alone doesn't show that, so clients repeat a name with a slash
- * in a header.
+ * Detects that a proxy has rewritten a stream's name. A proxy that decodes {@code %2F} turns the stream {@code orders/audit} into the audit of {@code orders},
+ * and {@code a/../b} into the stream {@code b}. The path alone doesn't show that, so clients repeat a name with a slash in a header.
  */
 final class MeantStream {
     static final CharSequence HEADER = HttpHeaders.createOptimized("Tidemark-Stream");
 
     private MeantStream() {}
 
-    /** @throws Problem bad request, if the header names another stream than the path. A 404 would pass for "no such stream" */
+    /**
+     * Compares the header with the path.
+     *
+     * @throws Problem bad request, if they name different streams. A 404 would be mistaken for "no such stream"
+     */
     static void check(Exchange exchange) {
         String header = exchange.request.getHeader(HEADER);
         if (header == null) {

@@ -25,11 +25,11 @@ import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/** The parts of routes that are about the members of spread streams: {@code member}, and the two phases of a client's own tail. */
+/** Handles the requests about members of spread streams: the parameter {@code member}, and the two phases of a tail that a client merges itself. */
 public final class MemberRoutes {
     public static final String MEMBER = "member";
 
-    /** A client that can read a tail itself sends this header, and is told the owners in place of the events. */
+    /** A client that can merge a tail itself sends this header, and then gets the members' owners instead of the events. */
     private static final String DIRECT = "Tidemark-Direct";
 
     private static final Pattern NUMBERS = Pattern.compile("(?>0*\\d{1,2})(,(?>0*\\d{1,2})){0,63}");
@@ -43,7 +43,7 @@ public final class MemberRoutes {
         this.limits = limits;
     }
 
-    /** The members that a query names, as far as it can be understood. The route refuses a wrong one. */
+    /** Returns the members that a query names; none if the parameter is malformed, which the route then refuses. */
     public static List<Integer> namedIn(@Nullable String query) {
         for (String pair : query == null || (query.indexOf('m') < 0 && query.indexOf('%') < 0)
                 ? new String[0]
@@ -82,7 +82,7 @@ public final class MemberRoutes {
         return list == null ? List.of() : numbers(list);
     }
 
-    /** The parts that answer a request: those of one member if the request names one. */
+    /** Returns the backend that serves a request: that of one member if the request names one. */
     public static Backend answering(Backend all, StreamName name, Parameters parameters) {
         return parameters.text(MEMBER) == null
                 ? all
@@ -99,7 +99,7 @@ public final class MemberRoutes {
 
     // ---- owners
 
-    /** Answers with the members' owners, if the client asks for that and can merge their keys. */
+    /** Responds with the members' owners, if the client asks for that and can merge their keys. Returns true if it has responded. */
     boolean namesOwners(Exchange exchange, StreamName name) {
         Backend.Spreading spreading = backend.spreading();
         Spread spread = spreading == null || !"true".equals(exchange.request.getHeader(DIRECT))
@@ -142,7 +142,7 @@ public final class MemberRoutes {
                 : json.ascii(",\"owner\":").string(owner);
     }
 
-    // ---- the first phase
+    // ---- the first phase of a direct tail: keys
 
     void keys(Exchange exchange, StreamName name, Parameters parameters, int n) {
         exchange.on(
@@ -183,7 +183,7 @@ public final class MemberRoutes {
         return json.ascii(",\"unsure_through\":").id(generation, keys.unsureThrough());
     }
 
-    // ---- the second phase
+    // ---- the second phase of a direct tail: events
 
     void between(Exchange exchange, StreamName name, String between) {
         List<DirectTail.Run> runs =

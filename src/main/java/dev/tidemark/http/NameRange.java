@@ -15,7 +15,7 @@ import org.jspecify.annotations.Nullable;
  * @param withFolders true if names with a '/' after the prefix are listed once, as a folder: their beginning through that '/'
  */
 public record NameRange(String prefix, String after, boolean withFolders) {
-    /** Sorts after the rest of any name. The character takes three bytes. */
+    /** A suffix that sorts after the rest of any name. Its character takes three bytes in UTF-8. */
     private static final String HIGHEST =
             String.valueOf(Character.MAX_VALUE).repeat(Limits.STREAM_NAME_BYTES_MAX / 3 + 1);
 
@@ -54,7 +54,7 @@ public record NameRange(String prefix, String after, boolean withFolders) {
         return folder == null ? name : folder + HIGHEST;
     }
 
-    /** The {@code after} of a flat list of all streams that begins at this range, or shortly before. */
+    /** The {@code after} with which an unfiltered list of all streams begins at this range, or shortly before. */
     public String flatStart() {
         if (after.compareTo(prefix) >= 0) {
             return past(after);

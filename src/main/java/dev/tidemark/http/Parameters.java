@@ -11,8 +11,8 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The query of a request, read strictly. An unknown parameter, one given twice, an empty value or a value out of range is a bad request,
- * and the error names the parameter. Nothing falls back to a default that wasn't asked for.
+ * The query of a request, read strictly. An unknown parameter, one given twice, an empty value or a value out of range is a bad request, and the error names
+ * the parameter. An invalid value never falls back to a default.
  */
 public final class Parameters {
     /** An offset whose {@code +} wasn't percent-encoded, and so arrives as a space. */
@@ -43,7 +43,7 @@ public final class Parameters {
         return parameters;
     }
 
-    /** The same as {@link #of}, but other names are ignored. */
+    /** Like {@link #of}, but ignores unknown names. */
     public static Parameters among(@Nullable String query, List<String> known) {
         Parameters parameters = new Parameters(known);
         for (String pair : query == null ? new String[0] : query.split("&", -1)) {
@@ -55,7 +55,7 @@ public final class Parameters {
         return parameters;
     }
 
-    /** The fields of a JSON object, by the same rules. Null stands for an absent one. */
+    /** Reads the fields of a JSON object by the rules of {@link #of}. A null value counts as absent. */
     public static Parameters ofFields(Map<?, ?> fields, List<String> allowed) {
         StreamsBody.allow(fields, allowed);
         Parameters parameters = new Parameters(allowed);
@@ -126,7 +126,7 @@ public final class Parameters {
         return Problem.badParameter(name, "parameter '" + name + "' is '" + value + "'; allowed is " + allowed);
     }
 
-    /** The number that {@code digits} stand for, or the greatest one if they are too many. */
+    /** Parses decimal digits. Returns {@link Long#MAX_VALUE} if the number is too large. */
     public static long parseClamped(String digits) {
         try {
             return Long.parseLong(digits);
@@ -176,7 +176,7 @@ public final class Parameters {
         }
     }
 
-    /** A warning for the first of the times that is probably meant as something else; null if none is. */
+    /** Returns a warning for the first of these time parameters that is probably a mistake; null if none is. */
     @Nullable
     String doubtedTime(String... names) {
         for (String name : names) {

@@ -44,9 +44,9 @@ final class ReadRoutes {
     private static final List<String> RANGE_PARAMETERS =
             List.of("after", "before", "from", "to", "limit", "order", "view", "on_gap", "control", "member", "filter");
 
-    /** Room for what stands around the events of a tail. */
+    /** Room for the JSON around the events of a tail. */
     private static final int FRAME_BYTES = 1_536;
-    /** Number of fields that an error names. */
+    /** Most field names that an error lists. */
     private static final int NAMES_SHOWN = 50;
 
     private final Backend backend;
@@ -98,7 +98,7 @@ final class ReadRoutes {
         exchange.keeps(Exchange.isSmall(bytes) ? 0 : Pinned.bytes(tail.events()));
         Seam known = tail.seam();
         if (lines && known == null && control && tail.events().isEmpty()) {
-            // Only the seam tells whether the stream is finished.
+            // Only the seam shows if the stream is finished.
             exchange.on(reads.seam(tail.stream().name()), seam -> tailLines(exchange, tail, found, seam, bytes, true));
         } else if (lines) {
             exchange.inTurn(bytes, () -> tailLines(exchange, tail, found, known, bytes, control));
@@ -109,7 +109,7 @@ final class ReadRoutes {
         }
     }
 
-    /** Answers a client that reads the tail of a spread stream itself; false for other requests. */
+    /** Handles the requests of a client that merges the tail of a spread stream itself. Returns false for other requests. */
     private boolean isPhase(Exchange exchange, StreamName name, Parameters parameters, int n) {
         String between = parameters.text("between");
         boolean keys = parameters.flag("keys", false);
@@ -236,7 +236,7 @@ final class ReadRoutes {
     }
 
     private static void event(Exchange exchange, String id, Event event, @Nullable String field) {
-        // Only the ids of adopted streams can be read so.
+        // Only an adopted stream's ids have Redis's form.
         boolean isAdopted = Position.parseOrNull(id) != null;
         byte[] body = field == null ? event.payload() : field(event, isAdopted, field);
         String type = field == null ? ReservedType.shown(event.type()) : "application/octet-stream";
@@ -249,12 +249,12 @@ final class ReadRoutes {
         if (event.hasTime()) {
             headers.set("event-time", Long.toString(event.time()));
         }
-        // A stored payload must never act as a page of ours, so browsers run nothing in it.
+        // A stored payload must never act as one of our pages, so this policy lets browsers run nothing in it.
         headers.set("content-security-policy", "default-src 'none'; sandbox");
         exchange.answer(200, type, BufferInternal.buffer(Unpooled.wrappedBuffer(body)));
     }
 
-    /** The exact bytes that Redis has in a field. */
+    /** Returns the exact bytes of one field of an adopted stream's entry. */
     private static byte[] field(Event event, boolean isAdopted, String name) {
         if (!isAdopted) {
             throw Problem.badParameter(

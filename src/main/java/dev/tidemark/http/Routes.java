@@ -50,7 +50,7 @@ final class Routes {
     private final DurableRoutes durable;
     private final WebFiles files = new WebFiles();
     private final Router router;
-    /** The request that the router looks at now. */
+    /** The request that is being routed. */
     private @Nullable Exchange current;
 
     Routes(
@@ -204,7 +204,7 @@ final class Routes {
         ofStream(name, Right.ADMIN, below, ofPart, methods);
     }
 
-    /** Adds a route below a stream. The client needs the right before anything else is looked at. */
+    /** Adds a route below a stream. The client's right is checked before anything else. */
     private void ofStream(
             String name, Right needed, String below, BiConsumer<Exchange, StreamName> handler, HttpMethod... methods) {
         at(name, STREAM + below, exchange -> handler.accept(exchange, exchange.permitted(needed)), methods);
@@ -230,8 +230,8 @@ final class Routes {
     }
 
     /**
-     * Handles a request whose host and origin have been checked. Appends and tails go past the router, which would make a tail a tenth
-     * dearer. The router knows them too, for {@code HEAD} and {@code Allow}.
+     * Handles a request whose host and origin have been checked. Appends and tails bypass the router, which would add a tenth to a tail's cost. The router
+     * knows them too, for {@code HEAD} and {@code Allow}.
      */
     void handle(Exchange exchange) {
         HttpMethod method = exchange.request.method();
@@ -255,8 +255,8 @@ final class Routes {
     }
 
     /**
-     * True if the request can be answered while the server shuts down, without touching a stream. Health and metrics still answer, and
-     * followers are told to come again.
+     * True if the routes handle this request during a shutdown, because it touches no stream. Health checks and metrics still work, and followers are asked to
+     * reconnect.
      */
     static boolean answersWhileStopping(Exchange exchange) {
         String path = exchange.target.path();
@@ -267,8 +267,8 @@ final class Routes {
     }
 
     /**
-     * Answers with a file of the console, or refuses an unknown path. A bad stream name is reported first, so that such a name is a bad
-     * request under every path.
+     * Responds with a file of the console, or refuses an unknown path. A bad stream name is reported first, so that such a name is a bad request under every
+     * path.
      */
     private void noRoute(Exchange exchange) {
         String path = exchange.target.path();
@@ -313,7 +313,7 @@ final class Routes {
                 .toList();
     }
 
-    /** Answers {@code OPTIONS} with the allowed methods, and refuses any other method. */
+    /** Responds to {@code OPTIONS} with the allowed methods, and refuses any other method. */
     private void allow(Exchange exchange, List<HttpMethod> methods) {
         String allowed = methods.stream().map(HttpMethod::name).collect(Collectors.joining(", ")) + ", OPTIONS";
         exchange.response.putHeader("allow", allowed);

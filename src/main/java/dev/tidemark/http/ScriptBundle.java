@@ -13,8 +13,8 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * Joins a JavaScript module of the jar and its imports into one file, which works wherever it is saved. The build needs no bundler that
- * way. Each import has to stand on one line and rename nothing, and the top-level names of all modules have to differ.
+ * Joins a JavaScript module of the jar and its imports into one file, which works wherever it is saved. The build needs no bundler that way. Each import has to
+ * fit on one line and rename nothing, and the top-level names of all modules have to differ.
  */
 final class ScriptBundle {
     private static final Pattern LINK = Pattern.compile("(import|export) (\\{.*}) from '(.+)';");

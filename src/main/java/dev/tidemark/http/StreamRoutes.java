@@ -36,7 +36,7 @@ import org.jspecify.annotations.Nullable;
 /** Routes for streams themselves: list, show, create, delete, seam, audit, fold. */
 final class StreamRoutes {
     private static final int SETTINGS_BYTES_MAX = 64 << 10;
-    /** Settings of an adoption, which have values of other kinds. */
+    /** The settings of an adoption, whose values needn't be strings or numbers. */
     private static final Set<String> ADOPTION = Set.of("adopt", "hold", "ignore_groups");
 
     private final Backend backend;
@@ -81,7 +81,7 @@ final class StreamRoutes {
         return json.ascii(",\"next\":").value(page.next()).ascii("}");
     }
 
-    /** Writes one stream of the list. A stream without an available seam is listed all the same, and says so. */
+    /** Writes one stream of the list. A stream whose seam is unavailable is listed anyway, with the reason. */
     private static void summary(StreamInfo stream, Future<Seam> asked, boolean withSeam, JsonOut json) {
         identity(stream, json);
         if (!stream.adopted().isEmpty()) {
@@ -194,8 +194,7 @@ final class StreamRoutes {
             exchange.body.release();
             Map<String, @Nullable Object> settings = settings(body);
             if (ADOPTION.stream().anyMatch(settings::containsKey) || settings.get(Setting.COLLECT.key()) != null) {
-                // An adoption reaches keys of another Redis, and a collection other streams, whatever the stream's name
-                // is.
+                // Whatever this stream's name is, an adoption can read any key of another Redis, and a collection can read other streams.
                 exchange.caller().must(Right.ADMIN);
             }
             exchange.on(ingest.put(name, settings), put -> answer(exchange, put.created() ? 201 : 200, put.stream()));

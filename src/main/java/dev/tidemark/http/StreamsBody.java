@@ -27,7 +27,11 @@ public final class StreamsBody {
 
     private StreamsBody() {}
 
-    /** @param allowed the names of the fields */
+    /**
+     * Collects and parses the body, and passes its fields to {@code then}.
+     *
+     * @param allowed the names of the known fields
+     */
     public static void collect(Exchange exchange, List<String> allowed, Consumer<Map<String, @Nullable Object>> then) {
         String type = exchange.onlyHeader("Content-Type");
         if ((type != null && !ContentType.isJson(type))
@@ -63,7 +67,7 @@ public final class StreamsBody {
         }
     }
 
-    /** Refuses all other fields. */
+    /** Refuses any field that isn't in {@code allowed}. */
     public static void allow(Map<?, ?> fields, List<String> allowed) {
         for (Object name : fields.keySet()) {
             if (!allowed.contains(name.toString())) {

@@ -128,7 +128,7 @@ final class TailsRoute {
         boolean hasMore = page.size() < listed.names().size();
         boolean isComplete = !hasMore && listed.missingShards().isEmpty();
         for (TailEntry entry : page) {
-            // A stream that was deleted since the list isn't among those of the prefix.
+            // Leave out a stream of the prefix that was deleted after it was listed.
             if (!exchange.onlyReads() || entry.failure() == null || !Problem.isNotFound(entry.failure())) {
                 write(entry, json.length() == start ? json : json.comma());
                 isComplete &= entry.isComplete();

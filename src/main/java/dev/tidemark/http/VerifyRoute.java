@@ -12,7 +12,7 @@ import dev.tidemark.read.Verification;
 import dev.tidemark.runtime.Clock;
 
 /**
- * {@code POST /v1/streams/{stream}/verify}: checks archive and live log while the server works on. The answer comes line by line, as the
+ * {@code POST /v1/streams/{stream}/verify}: checks archive and live log while the server keeps working. The response comes line by line, as the
  * check proceeds:
  *
  * <pre>
@@ -21,7 +21,7 @@ import dev.tidemark.runtime.Clock;
  * {"type":"end","good":false,"findings":1,"files":3,"bytes":…,"bytes_total":…,"events":…,"compared":…,"first":"EVT…","last":"EVT…"}
  * </pre>
  *
- * An answer without its {@code end} line was cut off and proves nothing. The check ends when the client leaves.
+ * A response without its {@code end} line was cut off and doesn't show that the stream is intact. The check ends when the client leaves.
  */
 final class VerifyRoute {
     private static final long PROGRESS_NS = 500_000_000;

@@ -14,8 +14,8 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The console and the scripts for web pages: every file below {@code web} in the jar, at its path. Anybody may read them, because they hold
- * no data. A file is read from the jar when somebody first asks for it, and stays in memory.
+ * The console and the scripts for web pages: every file below {@code web} in the jar, at its path. Anybody may read them, because they hold no data. A file is
+ * read from the jar at its first request, and stays in memory.
  */
 final class WebFiles {
     static final List<HttpMethod> METHODS = List.of(HttpMethod.GET, HttpMethod.HEAD);
@@ -55,7 +55,7 @@ final class WebFiles {
         return find(path) != null;
     }
 
-    /** Answers with a file that is there, or says that the client's copy is still good. */
+    /** Responds with a file that exists, or with 304 if the client's copy is current. */
     void send(Exchange exchange) {
         WebFile file = find(exchange.target.path());
         if (file == null) {

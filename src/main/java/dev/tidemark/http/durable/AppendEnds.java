@@ -4,14 +4,14 @@ import dev.tidemark.event.Limits;
 import dev.tidemark.event.id.EventId;
 
 /**
- * Finds the places between two appends, where a response may end. No mark is stored for them, but the ids of one append follow each other
- * without a hole. Those of several may do so too, for example while ids are ahead of the clock. Such a run is cut once it is longer than a
- * body can be, between two events that aren't pieces of one body.
+ * Finds the boundaries between appends, at which a response may end. Boundaries aren't stored, but the ids of one append are consecutive. The ids of several
+ * appends may be consecutive too, for example while ids are ahead of the clock. Such a run is cut once it is longer than a body can be, between two events that
+ * aren't pieces of one body.
  */
 final class AppendEnds {
     private static final long SEQUENCE_MASK = (1 << EventId.SEQUENCE_BITS) - 1;
 
-    /** Text is cut between characters, so a piece may lack so many bytes. */
+    /** Text is cut between characters, so a full piece may be this many bytes short. */
     private static final int PIECE_SLACK_BYTES = 3;
 
     private final Limits limits;
@@ -26,7 +26,7 @@ final class AppendEnds {
 
     /** True if a response may end between the events so far and the one at this position. */
     boolean liesBefore(long ms, long seq) {
-        // The last sequence of a millisecond is kept for fences.
+        // The last sequence of a millisecond is reserved for fences.
         boolean follows = ms == lastMs
                 ? seq == lastSeq + 1
                 : ms == lastMs + 1 && (seq & SEQUENCE_MASK) == 0 && (lastSeq & SEQUENCE_MASK) == SEQUENCE_MASK - 1;
@@ -38,7 +38,7 @@ final class AppendEnds {
         return lastBytes >= limits.eventBytesMax() - PIECE_SLACK_BYTES;
     }
 
-    /** Notes the next event. */
+    /** Records the next event. */
     void pass(long ms, long seq, int payloadBytes) {
         runBytes = (liesBefore(ms, seq) ? 0 : runBytes) + payloadBytes;
         lastMs = ms;

@@ -4,7 +4,7 @@ import java.time.Instant;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
-/** The protocol's {@code Stream-Cursor}: a number that makes the URL of a client's next live read differ, so that no cache answers it. */
+/** The protocol's {@code Stream-Cursor}: a number that makes the URL of a client's next live read differ, so that no cache serves that read. */
 final class CacheCursor {
     private static final long EPOCH_MS = Instant.parse("2024-10-09T00:00:00Z").toEpochMilli();
     private static final long INTERVAL_MS = 20_000;
@@ -13,7 +13,7 @@ final class CacheCursor {
 
     private CacheCursor() {}
 
-    /** The number of the present interval, or a higher one than the client has sent. */
+    /** Returns the number of the current interval, or a higher number than the client has sent. */
     static String after(@Nullable String sent, long nowMs) {
         long interval = Math.max(0, nowMs - EPOCH_MS) / INTERVAL_MS;
         long last = sent != null && NUMBER.matcher(sent).matches() ? Long.parseLong(sent) : -1;

@@ -23,22 +23,22 @@ import java.util.List;
 import java.util.function.Consumer;
 
 /**
- * One response with the data after a reader's offset, up to the stream's end, an obstacle or a size. Its head names the last offset, so all
- * data is collected first, within the memory for clients. Used on the connection's event loop.
+ * One response with the data after a reader's offset, up to the stream's end, a {@link Reader.Obstacle} or a size limit. The response's head names the last
+ * offset, so all data is collected first, within the memory for clients. Used on the connection's event loop.
  */
 final class CatchUp {
-    /** Enough data for a client that asks again. */
+    /** Size at which a response may end, for a client that will request more. */
     static final int PORTION_BYTES = 1 << 20;
 
     /**
-     * A response of JSON that has a portion ends with the page that reaches so many values, also inside an append. The official client passes
-     * all values as the arguments of one call, which overflows the stack of Node.js at about 125,000.
+     * Number of values after which a JSON response of at least {@link #PORTION_BYTES} ends with its current page, even inside an append. The official client
+     * passes all values as the arguments of one call, which overflows the stack of Node.js at about 125,000.
      */
     private static final int VALUES_MAX = 110_000;
 
     private static final int PAGE_BYTES = 256 << 10;
 
-    /** Each use of a copy is checked with the server, because a stream may be deleted, or a token revoked. */
+    /** Clients must revalidate a cached copy at each use, because a stream may be deleted, or a token revoked. */
     private static final CharSequence REVALIDATE = HttpHeaders.createOptimized("private, no-cache");
 
     private final Exchange exchange;
@@ -51,7 +51,7 @@ final class CatchUp {
     private final Promise<CatchUp> collected = Promise.promise();
     private boolean upToDate;
     private boolean lacksRestOfBody;
-    /** Tells the data from that between the same offsets before an erasure. */
+    /** Number of erased events. The ETag includes it, so that an erasure changes the tag of the same offsets. */
     private long erased;
 
     private CatchUp(LiveRead.Asked asked, long enoughBytes, Lease room) {
@@ -65,7 +65,7 @@ final class CatchUp {
     }
 
     /**
-     * Reads the data, and hands it to {@code then}. A read that can't move is refused here.
+     * Reads the data, and passes it to {@code then}. A read that can make no progress is refused here.
      *
      * @param wantedBytes the response ends with the append that reaches this size
      */
@@ -81,7 +81,7 @@ final class CatchUp {
         asked.exchange().on(read, whole -> whole.end(then));
     }
 
-    /** The response to a reader that begins at the stream's end. */
+    /** Responds to a reader that begins at the stream's end. */
     static void atTail(Exchange exchange, Reader reader, Tail tail) {
         tail.write(exchange.response.headers());
         exchange.response.headers().set(DurableHeaders.UP_TO_DATE, "true");
@@ -98,7 +98,7 @@ final class CatchUp {
         return collected.future();
     }
 
-    /** Any failure must end the collection, which gives the room back. */
+    /** Runs the next step of the read. Any failure fails {@link #collected}, which releases the reserved memory. */
     private <T> void step(Future<T> awaited, Consumer<T> then) {
         exchange.onResult(awaited, result -> {
             if (result.failed()) {
@@ -206,7 +206,7 @@ final class CatchUp {
         }
     }
 
-    /** Tells a long poll that there is no data. */
+    /** Responds to a long poll that has found no data. */
     void respondWithout() {
         var unused = writePlace();
         exchange.empty(204);

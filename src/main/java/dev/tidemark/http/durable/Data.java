@@ -5,7 +5,9 @@ import dev.tidemark.http.json.JsonOut;
 import java.util.ArrayDeque;
 import java.util.Deque;
 
-/** The payloads of some events as the protocol delivers them: as one JSON array, or byte after byte. They lie in pieces, so growing copies little. */
+/**
+ * The payloads of some events as the protocol delivers them: as one JSON array, or concatenated. The bytes are stored in pieces, so that growing copies little.
+ */
 final class Data {
     private static final int PIECE_BYTES = 128 << 10;
     private static final byte[] OPEN = {'['};
@@ -30,7 +32,7 @@ final class Data {
         events++;
     }
 
-    /** Add nothing afterwards. */
+    /** Closes the JSON array, if there is one. Add nothing afterwards. */
     void end() {
         punctuate(CLOSE);
     }

@@ -16,12 +16,12 @@ import java.time.format.DateTimeParseException;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
-/** The headers of the protocol: their names, and the forms of their values. */
+/** The headers of the Durable Streams protocol: their names, and the forms of their values. */
 public final class DurableHeaders {
     /** The headers that pages of an allowed origin may send, besides those of the other routes. */
     public static final String ALLOWED = "Stream-Seq, Stream-TTL, Stream-Expires-At, Stream-Closed";
 
-    /** The headers that such pages may read. */
+    /** The headers that pages of an allowed origin may read. */
     public static final String EXPOSED =
             "Stream-Next-Offset, Stream-Cursor, Stream-Up-To-Date, Stream-Closed, Stream-TTL,"
                     + " Stream-Expires-At, Stream-SSE-Data-Encoding, Producer-Epoch, Producer-Seq, Producer-Expected-Seq,"
@@ -45,7 +45,7 @@ public final class DurableHeaders {
 
     private DurableHeaders() {}
 
-    /** Names the request's own URL as that of a new stream. */
+    /** Sets {@code Location} to the request's own URL, for a stream that the request has created. */
     public static void location(Exchange exchange) {
         String host = exchange.request.getHeader(HttpHeaders.HOST);
         boolean tls = exchange.request.isSSL() || "https".equals(exchange.request.getHeader("X-Forwarded-Proto"));
@@ -53,9 +53,9 @@ public final class DurableHeaders {
         exchange.response.headers().set(HttpHeaders.LOCATION, origin + exchange.target.path());
     }
 
-    /** Keeps browsers from showing a writer's markup as a page of this server, and gives the content type for the data. */
+    /** Keeps browsers from showing a writer's markup as a page of this server, and returns the content type for the data. */
     static String present(Exchange exchange, String type) {
-        // Of a list of types, browsers take the last.
+        // Browsers use the last type of a list.
         if (MARKUP.matcher(ContentType.base(type)).matches() || type.contains(",")) {
             exchange.response.headers().set(HttpHeaders.CONTENT_DISPOSITION, "attachment");
         }

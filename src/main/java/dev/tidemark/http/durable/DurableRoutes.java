@@ -25,7 +25,7 @@ import java.util.List;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
 
-/** The requests of the protocol, at {@code /v1/stream/{name}}. In a cluster they run on the stream's owner. */
+/** The routes of the Durable Streams protocol, at {@code /v1/stream/{name}}. In a cluster they run on the stream's owner. */
 public final class DurableRoutes {
 
     private static final List<String> PARAMETERS = List.of("offset", "live", "cursor", "on_gap");
@@ -71,7 +71,7 @@ public final class DurableRoutes {
         exchange.route = route;
         StreamName name = exchange.permitted(needed);
         if (name.value().startsWith(SUBSCRIPTIONS)) {
-            // The protocol's client repeats a 501 for ever.
+            // Not a 501, because the protocol's client retries that forever.
             throw Problem.badRequest(
                     "the protocol's subscriptions (" + SUBSCRIPTIONS + ") aren't supported; use a consumer group");
         }
@@ -91,7 +91,7 @@ public final class DurableRoutes {
                         new DurableRequest(name, type, encoding, body, share, closes, exchange.peer.identity())));
     }
 
-    /** Runs a write, and gives the body's memory back before {@code then}, whatever the outcome is. */
+    /** Runs a write, and releases the body's memory before either callback runs. */
     private static <T> void write(
             Exchange exchange, Supplier<Future<T>> write, Consumer<T> then, Consumer<Throwable> otherwise) {
         Future<T> written;
@@ -232,7 +232,7 @@ public final class DurableRoutes {
 
     private void begin(String mode, LiveRead.Asked asked) {
         if (mode.isEmpty()) {
-            // With live: false, the official client makes no second request.
+            // Return as much as a page may hold: with live: false, the official client makes no second request.
             CatchUp.read(asked, options.limits().pageBytesMax(), CatchUp::respond);
         } else if (mode.equals(SSE)) {
             new EventStream(asked, live).start();

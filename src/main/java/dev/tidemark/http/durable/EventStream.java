@@ -13,8 +13,8 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * {@code live=sse}: data events, each followed by a control event with the reader's offset. The head of the response goes out with the first
- * of them, so that a gap or a problem before that gets a status of its own. A data event has whole appends, and a long one goes out page by page.
+ * {@code live=sse}: data events, each followed by a control event with the reader's offset. The head of the response goes out with the first event, so that a
+ * gap or a problem before that gets a status of its own. A data event has whole appends, and a long one goes out page by page.
  */
 final class EventStream extends LiveRead {
     /** Time after which the protocol wants a client to reconnect. */
@@ -26,16 +26,16 @@ final class EventStream extends LiveRead {
     private boolean caughtUp;
     private long lastWriteNs;
 
-    /** Data that waits for the subscription's next call, which tells whether an append ends there, and whether the reader is up to date. */
+    /** Data that waits for the subscription's next call. That call shows if an append ends there, and if the reader is up to date. */
     private Data held;
 
-    /** The data event of which the client has got a part; null if there is none. */
+    /** The data event of which the client has received a part; null if there is none. */
     private @Nullable ServerSent begun;
 
     /** True from the end of the history until the next control event. */
     private boolean upToDateIsDue;
 
-    /** True if events were held back because of the output for other clients. */
+    /** True if events were held back because the output memory of all connections is nearly full. */
     private boolean heldBack;
 
     EventStream(Asked asked, LiveReads all) {
@@ -82,7 +82,7 @@ final class EventStream extends LiveRead {
         return begun != null;
     }
 
-    /** Newer events come next, with their own control event. */
+    /** True if the stream has newer events, which will come next with their own control event. */
     private boolean hasNewer() {
         return reader.stream.snapshot().tail().isAfter(reader.offset().position());
     }

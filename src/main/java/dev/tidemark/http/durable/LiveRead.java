@@ -22,8 +22,8 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A read that waits for events with a subscription, for a limited time. Meanwhile it counts for the client's limit, needs the right to read,
- * and renews the stream's lifetime. Used on the connection's event loop.
+ * A read that waits for events with a subscription, for a limited time. Meanwhile the read counts against the client's limit of subscriptions, needs the right
+ * to read, and renews the stream's lifetime. Used on the connection's event loop.
  */
 abstract class LiveRead implements Subscriber {
     final Exchange exchange;
@@ -60,7 +60,7 @@ abstract class LiveRead implements Subscriber {
     /** Responds with what the reader has, because the wait is over. */
     abstract void end();
 
-    /** True if the client has got a part of an append. The time limit waits for the rest, or a slow client would never get all. */
+    /** True if the client has received a part of an append. The time limit then waits for the rest, or a slow client would never get the whole append. */
     boolean isInsideAppend() {
         return false;
     }
@@ -74,8 +74,7 @@ abstract class LiveRead implements Subscriber {
         all.add(this, client);
         untilNs = all.clock.monotonicNs() + forMs * 1_000_000;
         exchange.onAbandoned(() -> leave(Closed.CLIENT));
-        // A client that is killed looks like one that has only closed its sending side. Netty tells of that outside the
-        // context.
+        // A killed client looks like one that has only closed its sending side. Netty reports that outside the Vert.x context.
         exchange.onInputEnd = () -> exchange.later(() -> endFor(Closed.CLIENT));
         String after = Objects.requireNonNullElse(reader.after(), "earliest");
         subscription = asked.reads.subscribe(
@@ -109,7 +108,7 @@ abstract class LiveRead implements Subscriber {
         endFor(Closed.UNAVAILABLE);
     }
 
-    /** An event stream that has begun just ends, and its client gets the problem with its next request. */
+    /** Ends the read with a failure. An event stream that has begun just ends, and its client gets the problem with its next request. */
     final void fail(Throwable failure) {
         ProblemJson problem = ProblemJson.of(Reader.inProtocol(failure));
         if (!leave(Closed.of(problem.closeCode()))) {

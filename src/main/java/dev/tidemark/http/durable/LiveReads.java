@@ -12,7 +12,7 @@ import java.util.Set;
 
 /** The long polls and event streams of one event loop, which owns this object. */
 public final class LiveReads {
-    /** Readers have their turn with one in so many ticks, so that thousands of waiting ones cost little. */
+    /** Readers are ticked only once in this many ticks, so that thousands of waiting ones cost little. */
     private static final int TICKS_A_TURN = 2;
 
     final ClientLimits limits;
@@ -40,7 +40,7 @@ public final class LiveReads {
         waiting.add(read);
     }
 
-    /** False if the read had left before. */
+    /** Removes a read. Returns false if it was removed before. */
     boolean remove(LiveRead read, String client) {
         boolean was = waiting.remove(read);
         if (was) {
@@ -55,7 +55,7 @@ public final class LiveReads {
         }
     }
 
-    /** Ends the oldest read and its connection, so that a new connection has a place. False if there is none. */
+    /** Ends the oldest read and its connection, to make room for a new connection. False if there is none. */
     public boolean makesRoom() {
         Optional<LiveRead> oldest = waiting.stream().findFirst();
         oldest.ifPresent(LiveRead::sendAway);

@@ -55,7 +55,7 @@ final class LongPoll extends LiveRead {
 
     @Override
     public void caughtUp(Cursor cursor) {
-        // The wait goes on.
+        // The wait continues.
     }
 
     @Override

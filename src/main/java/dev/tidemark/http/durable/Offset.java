@@ -8,16 +8,16 @@ import dev.tidemark.event.id.Problem;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A reader's place in a stream: the cursor of the last event that it has.
+ * A reader's position in a stream: the cursor of the last event that it has.
  *
  * <pre>
  *   CURSOR            sorts as the positions do
- *   CURSOR_CURSOR     the same place, for a reader that was told of a gap up to the second cursor
+ *   CURSOR_CURSOR     the same position, for a reader that knows of a gap up to the second cursor
  * </pre>
  *
- * A gap may have events within, or no room between two ids. So the end of a gap can't serve as the place to go on from.
+ * A gap may contain events, or lie between two adjacent ids. So the end of a gap can't serve as the position to resume from.
  *
- * @param told the end of the gap that the reader was told of; null if there is none ahead
+ * @param told the end of the gap that was reported to the reader; null if there is none ahead
  */
 record Offset(Cursor cursor, @Nullable Position told) {
     private static final char SEPARATOR = '_';
@@ -26,7 +26,7 @@ record Offset(Cursor cursor, @Nullable Position told) {
         return new Offset(new Cursor(generation, position), null);
     }
 
-    /** The place from which a reader passes a gap. */
+    /** Returns the offset with which a reader continues past a gap. */
     static Offset passing(Generation generation, Position place, Gap gap) {
         return new Offset(new Cursor(generation, Position.max(place, gap.from())), gap.to());
     }
@@ -52,13 +52,13 @@ record Offset(Cursor cursor, @Nullable Position told) {
         return cursor.position();
     }
 
-    /** The place of the same reader after a later event. */
+    /** Returns the same reader's offset after a later event. */
     Offset movedTo(Position position) {
         return new Offset(
                 new Cursor(cursor.generation(), position), told != null && told.isAfter(position) ? told : null);
     }
 
-    /** True if the reader was told of this gap. The texts are compared, because they round a position that no id can have. */
+    /** True if this gap was reported to the reader. Compares the cursors' texts, because a text rounds a position that no id can have. */
     boolean passes(Gap gap) {
         return told != null && text(gap.to()).compareTo(text(told)) <= 0;
     }

@@ -15,8 +15,8 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One reader's way through a stream. Turns events into the protocol's data, and stops where the protocol has no word for what comes: at a
- * gap, or at an event that doesn't fit a JSON array. Used on the connection's event loop.
+ * One reader's progress through a stream. Turns events into the protocol's data, and stops at anything that the protocol can't express: a gap, or an event that
+ * doesn't fit a JSON array. Used on the connection's event loop.
  */
 final class Reader {
     final LiveStream stream;
@@ -33,7 +33,7 @@ final class Reader {
     private boolean closed;
     private @Nullable Obstacle obstacle;
 
-    /** The reason why a reader can't go on, and the offset with which it can. */
+    /** The reason why a reader has stopped, and the offset from which it can resume. */
     record Obstacle(Problem problem, Offset resume) {
         void refuse(Exchange exchange) {
             exchange.response.headers().set(DurableHeaders.RESUME_OFFSET, resume.toString());
@@ -67,7 +67,7 @@ final class Reader {
         return offset;
     }
 
-    /** The cursor after which a read goes on; null for the earliest event. */
+    /** The cursor after which a read continues; null for the earliest event. */
     @Nullable
     String after() {
         return fromEarliest ? null : offset.cursor().toString();
@@ -78,19 +78,19 @@ final class Reader {
         return closed;
     }
 
-    /** Null while the reader can go on. */
+    /** The reason why the reader has stopped; null while it can continue. */
     @Nullable
     Obstacle obstacle() {
         return obstacle;
     }
 
-    /** Notes that the reader has everything so far. It may have begun at or after the finish. */
+    /** Records that the reader has all events so far. That closes a reader that began at or after the finish. */
     void caughtUp() {
         Finish finish = stream.finish();
         closed |= finish != null && finish.isReached(offset.position());
     }
 
-    /** Gives the way back to the present place. */
+    /** Returns an action that rewinds the reader to its current offset. */
     Runnable mark() {
         Offset marked = offset;
         boolean wasEarliest = fromEarliest;
@@ -174,7 +174,7 @@ final class Reader {
         return !passesGaps && !offset.passes(gap);
     }
 
-    /** Notes that a gap comes next. */
+    /** Records that a gap comes next, which stops the reader unless it may pass the gap. */
     void meet(Gap gap) {
         if (obstacle == null && !closed && stopsAt(gap)) {
             Problem problem = new Problem(
@@ -187,12 +187,12 @@ final class Reader {
         }
     }
 
-    /** Empty data in the stream's type. */
+    /** Creates empty data of the stream's content type. */
     Data data() {
         return new Data(isJson);
     }
 
-    /** An offset that lies after the stream's end is a bad request in the protocol. */
+    /** Translates a failure for the protocol, in which an offset after the stream's end is a bad request. */
     static Throwable inProtocol(Throwable failure) {
         return failure instanceof Problem problem && problem.kind() == Problem.Kind.POSITION_AHEAD
                 ? Problem.badParameter("offset", "the offset lies after the end of the stream")

@@ -10,10 +10,10 @@ import java.util.Base64;
 final class ServerSent {
     private final boolean isText;
 
-    /** The last byte of a text. */
+    /** The last byte of text that was added. */
     private byte last = '\n';
 
-    /** Up to two bytes that wait for their group of Base64. */
+    /** Up to two bytes that wait to complete a group of three for Base64. */
     private byte[] rest = {};
 
     /** @param isText false to write the bytes in Base64 */
@@ -35,7 +35,7 @@ final class ServerSent {
         rest = Arrays.copyOfRange(all, whole, all.length);
     }
 
-    /** CR, LF and CR LF each end a line. A client drops one space after the colon, so a line's own first space gets another. */
+    /** Writes text as data lines. CR, LF and CR LF each end a line. A client drops one space after the colon, so a line's own leading space is doubled. */
     private void lines(byte[] text, int length, JsonOut to) {
         int from = 0;
         while (from < length) {
@@ -58,7 +58,7 @@ final class ServerSent {
                 .ascii("\n\n");
     }
 
-    /** Ends an event that can't be completed. The last name of an event counts, and clients ignore this one. */
+    /** Ends an event that can't be completed, by renaming it. An event's last name counts, and clients ignore the name {@code withdrawn}. */
     void withdraw(JsonOut to) {
         to.ascii("\nevent: withdrawn\n\n");
     }

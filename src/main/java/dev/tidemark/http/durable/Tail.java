@@ -17,8 +17,8 @@ import java.util.List;
 /**
  * The end of a stream, as the protocol names it.
  *
- * @param offset the place after the last data. A finish isn't data, so it doesn't move the offset. A reader from here passes the gaps
- *     that the stream has now
+ * @param offset the position after the last data. A finish isn't data, so it doesn't move the offset. A reader from here passes the gaps that the stream has
+ *     now
  */
 record Tail(Offset offset, boolean closed) {
     private static final ReadRequest NEWEST_TWO = new ReadRequest(null, null, null, null, 2, true, View.SEALED, true);

@@ -1,4 +1,4 @@
-/** The Durable Streams protocol, as a second face on the same streams. */
+/** The Durable Streams protocol, as a second interface to the same streams. */
 @NullMarked
 @CheckReturnValue
 package dev.tidemark.http.durable;

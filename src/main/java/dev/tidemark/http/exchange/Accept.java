@@ -7,7 +7,7 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
-/** The form of answer that a client wants, from its {@code Accept} header. */
+/** The form of response that a client wants, from its {@code Accept} header. */
 @SuppressWarnings("ImmutableEnumChecker") // all fields are immutable
 public enum Accept {
     JSON("application/json"),
@@ -16,7 +16,7 @@ public enum Accept {
 
     private static final Pattern QUALITY = Pattern.compile(";\\s*[qQ]=([^;]*)");
 
-    /** Media type of answers in this form. */
+    /** Media type of responses in this form. */
     final CharSequence mediaType;
 
     private final List<String> accepted;

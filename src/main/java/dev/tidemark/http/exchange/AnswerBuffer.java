@@ -7,8 +7,8 @@ import io.netty.buffer.Unpooled;
 import java.util.Arrays;
 
 /**
- * The array in which the answers of one event loop are built, one after the other. A new array for each answer would have to be zeroed
- * and collected. The content is copied when it is written, so the array is lent for one step of the loop only.
+ * The array in which the responses of one event loop are built, one after the other. A new array for each response would have to be zeroed and collected. The
+ * content is copied when it is written, so a response borrows the array for only one step of the loop.
  */
 public final class AnswerBuffer {
     /** Largest piece that is built here. The array never shrinks. */
@@ -18,7 +18,7 @@ public final class AnswerBuffer {
 
     private final JsonOut reused = new JsonOut(HEAP_COPY_BYTES_MAX);
 
-    /** An empty buffer for about so many bytes. */
+    /** Returns an empty buffer for about this many bytes. */
     JsonOut lend(long bytes) {
         if (bytes > LENT_BYTES_MAX) {
             return new JsonOut(Math.toIntExact(bytes));
@@ -27,18 +27,18 @@ public final class AnswerBuffer {
         return reused;
     }
 
-    /** An array that begins with the bytes of a piece, and that later answers don't change. */
+    /** Returns an array that begins with the bytes of a piece, and that later responses don't change. */
     byte[] lasting(JsonOut piece) {
         return piece == reused ? Arrays.copyOf(piece.array(), piece.length()) : piece.array();
     }
 
-    /** The same bytes for a socket. A large copy lies in pooled memory outside the heap, and the caller must release it. */
+    /** Returns a piece's bytes for a socket, safe from later responses. A large copy is in pooled memory outside the heap, and the caller must release it. */
     ByteBuf lasting(JsonOut piece, ByteBufAllocator allocator) {
         if (piece == reused && piece.length() > HEAP_COPY_BYTES_MAX) {
             try {
                 return allocator.directBuffer(piece.length()).writeBytes(piece.array(), 0, piece.length());
             } catch (OutOfMemoryError full) {
-                // Intake decides what becomes of output for which there is no room.
+                // Fall back to the heap. Intake decides what happens to output for which there is no room.
             }
         }
         return Unpooled.wrappedBuffer(lasting(piece), 0, piece.length());

@@ -15,11 +15,11 @@ import java.util.function.BiConsumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The body of one request. A route takes the whole body, within a limit and within a share of the memory for all bodies. An unwanted body
- * is read away. Used on the connection's event loop.
+ * The body of one request. A route collects the whole body, within a limit and within a share of the memory for all bodies. An unwanted body is read and
+ * discarded. Used on the connection's event loop.
  */
 public final class Body {
-    /** Largest unwanted body that is read away. A larger one costs the connection. */
+    /** Largest unwanted body that is read and discarded. A larger one closes the connection. */
     private static final long READ_AWAY_MAX = 256 << 10;
     /** Largest body that may come with a request that needs none. */
     private static final int DISCARDED_BYTES_MAX = 64 << 10;
@@ -35,7 +35,7 @@ public final class Body {
     private BodyMemory.@Nullable Share share;
     private boolean continueSent;
     private boolean over;
-    /** True if no more can come, even if a part is missing. */
+    /** True if the client has closed its sending side before the body was complete. */
     private boolean cutShort;
     /** The bytes that have come so far. The first piece, which usually is the whole body, isn't copied. */
     private @Nullable Buffer collected;
@@ -44,7 +44,7 @@ public final class Body {
     private @Nullable Buffer kept;
     /** Bytes that {@link #onTimeNs} has taken into account, whether they were collected or not. */
     private long counted;
-    /** Time up to which the body is on schedule. Each byte that comes moves this on, but never beyond the present. */
+    /** Time up to which the body is on schedule. Each arriving byte advances this time, but never beyond the present. */
     private long onTimeNs;
     /** Time at which the body began to wait for room; 0 if it doesn't wait. */
     private long waitsSinceNs;
@@ -78,11 +78,10 @@ public final class Body {
     // ---- a wanted body
 
     /**
-     * Takes the whole body and hands it to {@code then}. A body that is too large, too slow or broken is answered here.
+     * Collects the whole body and passes it to {@code then}. A body that is too large, too slow or broken is refused here.
      *
      * @param limit name of the limit
-     * @param then gets the body, and the share that counts everything made from it; calls {@link #release} when the body isn't needed any
-     *     more
+     * @param then gets the body, and the share that counts everything made from it; calls {@link #release} when the body isn't needed any more
      */
     public void collect(String limit, long bytesMax, BiConsumer<Buffer, BodyMemory.Share> then) {
         BodyMemory.Share own = memory.share(() -> exchange.later(this::refuseForOthers));
@@ -108,7 +107,7 @@ public final class Body {
         }
     }
 
-    /** Takes the body of a request that needs none, and goes on. */
+    /** Reads and drops the body of a request that needs none, and then runs {@code then}. */
     public void discard(Runnable then) {
         collect("body", DISCARDED_BYTES_MAX, (body, own) -> {
             release();
@@ -128,7 +127,7 @@ public final class Body {
         }
     }
 
-    /** Appends a piece to what is there. False if the heap has no room for the whole. */
+    /** Appends a piece to the collected bytes. Returns false if the heap has no room for the result. */
     private boolean isKept(Buffer piece) {
         Buffer before = collected;
         try {
@@ -142,8 +141,8 @@ public final class Body {
     }
 
     /**
-     * The collected bytes in an array of the body's length, once half of the body has come. Then they are neither copied for further
-     * pieces nor for the parser. A body that is only announced gets no such array.
+     * Moves the collected bytes into an array of the declared length, once half of the body has arrived. After that they are copied neither for further pieces
+     * nor for the parser. Waiting for the half keeps a client from reserving memory by only declaring a length.
      */
     private Buffer withRoom(Buffer before, int more) {
         long needed = (long) before.length() + more;
@@ -155,7 +154,7 @@ public final class Body {
     }
 
     private void whole(BodyMemory.Share own, BiConsumer<Buffer, BodyMemory.Share> then) {
-        // No answer from here if the share was lost just now, because refuseForOthers gives one.
+        // If the share was lost just now, refuseForOthers sends the response.
         if (over || !own.complete()) {
             return;
         }
@@ -175,7 +174,7 @@ public final class Body {
         return announced ? kept : Buffer.buffer();
     }
 
-    /** Gives back the memory of the body. Called when the body isn't needed any more. */
+    /** Releases the memory of the body. Called when the body isn't needed any more. */
     public void release() {
         if (share != null) {
             share.release();
@@ -183,7 +182,7 @@ public final class Body {
         collected = null;
     }
 
-    // ---- a body that isn't taken
+    // ---- a refused or unwanted body
 
     private static Problem tooLarge(String limit, long bytesMax) {
         String setting = limit.startsWith("limits.") ? " (" + limit + ")" : "";
@@ -194,7 +193,7 @@ public final class Body {
                 .with("stored", Problem.Stored.NO.text());
     }
 
-    /** Refuses this body because the memory for bodies is full, and this is the first one that must go. */
+    /** Refuses this body because the memory for bodies is full, and this body is the first to be evicted. */
     private void refuseForOthers() {
         refuse(Problem.overloaded("request bodies take all the memory that there is for them, and this one is among the"
                 + " largest or slowest; try again"));
@@ -212,7 +211,7 @@ public final class Body {
         waitNoMore();
     }
 
-    /** Notes that the client has closed its sending side. Refuses a wanted body that isn't complete. */
+    /** Records that the client has closed its sending side. Refuses a wanted body that isn't complete. */
     void inputEnded() {
         if (isUnderWay()) {
             cutShort = true;
@@ -225,8 +224,8 @@ public final class Body {
     }
 
     /**
-     * Ends a body whose connection is gone or whose framing is broken. After broken framing Vert.x closes the connection as soon as this
-     * returns, so the answer is flushed at once.
+     * Ends a body whose connection is gone or whose framing is broken. After broken framing Vert.x closes the connection as soon as this returns, so the
+     * response is flushed at once.
      */
     private void broken(Throwable cause) {
         if (over) {
@@ -240,7 +239,7 @@ public final class Body {
         }
     }
 
-    /** Reads away what still comes, and keeps none of it. */
+    /** Reads and discards the rest of the body. */
     void readAway(Handler<Void> ended) {
         forget();
         request.handler(null);
@@ -251,10 +250,10 @@ public final class Body {
     // ---- time
 
     /**
-     * Refuses a body that comes too slowly. Looks again for room if the body waits for that. A body that is only announced doesn't ask, so
-     * it keeps no others waiting.
+     * Refuses a body that arrives too slowly, and checks again for room if the body waits for that. A body that is only declared asks for no room, so it keeps
+     * no others waiting.
      *
-     * @param msMax time that the body may be behind schedule, or wait
+     * @param msMax time that the body may lag its schedule, or wait
      */
     void tick(long nowNs, long msMax) {
         BodyMemory.Share own = share;
@@ -290,10 +289,7 @@ public final class Body {
         return onTimeNs;
     }
 
-    /**
-     * Time by which the body is behind schedule, because it stands still or comes too slowly; 0 if nothing is to come, or if the body waits
-     * for room.
-     */
+    /** Time by which the body lags its schedule, because it has stalled or arrives too slowly; 0 if nothing is to come, or if the body waits for room. */
     long behindNs(long nowNs) {
         return isUnderWay() && waitsSinceNs == 0 ? nowNs - onTimeSince(nowNs) : 0;
     }

@@ -18,15 +18,15 @@ import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One HTTP connection and its deadlines: for a request's head, for a body, for reading away a refused body, and for closing. Owned by its
- * event loop, which checks the deadlines with every tick.
+ * One HTTP connection and its deadlines: for a request's head, for a body, for discarding a refused body, and for closing. Owned by its event loop, which
+ * checks the deadlines with every tick.
  */
 public final class ClientConnection implements Connections.Peer {
     private enum State {
         OPEN,
-        /** No further request is taken. The rest of the input is read away, so that the client gets to see the last answer. */
+        /** No further request is accepted. The rest of the input is read and discarded, so that the client can still read the last response. */
         LINGERING,
-        /** The connection closes as soon as the client has taken what was written. */
+        /** The connection closes as soon as the client has read what was written. */
         CLOSING
     }
 
@@ -37,12 +37,12 @@ public final class ClientConnection implements Connections.Peer {
     public final Intake intake;
     private String identity;
     String address;
-    /** Called when an answer has ended, or the rest of a body was read away. */
+    /** Called when a response has ended, or the rest of a body was discarded. */
     final Handler<Void> answered = v -> goOnOrClose();
     /** The last {@code Host} that was checked on this connection and accepted. */
     @Nullable
     public String checkedHost;
-    /** The last token that was shown on this connection, and who shows it. */
+    /** The last token that was presented on this connection; {@link #caller} is cached for it. */
     private @Nullable String token;
 
     private @Nullable Caller caller;
@@ -78,7 +78,7 @@ public final class ClientConnection implements Connections.Peer {
         return identity;
     }
 
-    /** Takes on the {@link #identity} of a client whose request another node forwards over this connection. */
+    /** Adopts the {@link #identity} of a client whose request another node forwards over this connection. */
     public void standsFor(String client) {
         identity = client;
         address = client.substring(0, Math.max(0, client.lastIndexOf('#')));
@@ -91,7 +91,7 @@ public final class ClientConnection implements Connections.Peer {
         begun.response.endHandler(begun.countsBytes() ? v -> countBytes(begun) : answered);
     }
 
-    /** The client with the token that a request shows. Requests of one connection mostly show the same. */
+    /** Returns the caller for a request's token. The result is cached, because the requests of one connection mostly have the same token. */
     Caller caller(AccessControl access, @Nullable String shown) {
         Caller known = caller;
         if (known == null || !Objects.equals(shown, token)) {
@@ -102,7 +102,7 @@ public final class ClientConnection implements Connections.Peer {
         return known;
     }
 
-    /** True if a request or its answer is still under way. */
+    /** True if a request or its response is still under way. */
     public boolean busy() {
         return exchange != null && !exchange.done();
     }
@@ -122,7 +122,7 @@ public final class ClientConnection implements Connections.Peer {
         }
     }
 
-    /** Notes that the client sends nothing more. A request under way is still answered. */
+    /** Records that the client sends nothing more. A running request still gets its response. */
     private void inputEnded() {
         Exchange last = exchange;
         if (last == null || last.answered()) {
@@ -152,19 +152,19 @@ public final class ClientConnection implements Connections.Peer {
 
     // ---- the end
 
-    /** True if the connection ends with the answer under way. Further input isn't answered. */
+    /** True if the connection ends after the current response. Further requests are ignored. */
     public boolean ending() {
         return state != State.OPEN;
     }
 
-    /** Takes no further request. Closes when the rest of the body was read away, or after the linger time. */
+    /** Accepts no further request. Closes when the rest of the body was discarded, or after the linger time. */
     public void closeSoon() {
         if (state == State.OPEN) {
             enter(State.LINGERING);
         }
     }
 
-    /** Closes the connection as soon as the client has taken what was written. */
+    /** Closes the connection as soon as the client has read what was written. */
     public void close() {
         if (state != State.CLOSING) {
             enter(State.CLOSING);
@@ -196,7 +196,7 @@ public final class ClientConnection implements Connections.Peer {
         }
     }
 
-    /** Takes the place of {@link #tick} in a tunnel. The owner's pings find a lost client only while no output waits. */
+    /** Replaces {@link #tick} for a tunnel. The owner's pings detect a lost client only while no output waits, so this checks for stuck output. */
     public void tickTunnel(long nowNs) {
         intake.count();
         if (output.isStuck(false, false, nowNs)) {
@@ -204,7 +204,7 @@ public final class ClientConnection implements Connections.Peer {
         }
     }
 
-    /** Closes after the time to linger, which begins with the end of the answer. */
+    /** Closes the connection after the linger time, which begins at the end of the response. */
     private void tickLingering(long nowNs) {
         Exchange last = exchange;
         if (last != null && !last.answered()) {

@@ -6,28 +6,28 @@ import java.util.zip.Deflater;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Compresses for all answers of one event loop. Each slice is compressed by itself, so an answer that waits for a slow client holds no
- * dictionary, and one that is broken off leaves nothing to free.
+ * Compresses for all responses of one event loop. Each slice is compressed by itself, so a response that waits for a slow client holds no dictionary, and one
+ * that is broken off leaves nothing to free.
  */
 public final class Compressor {
-    /** Largest answer that stays as it is. Below this, compression costs more time than it saves. */
+    /** Largest response that isn't compressed. Up to this size, compression costs more time than it saves. */
     static final int PLAIN_BYTES_MAX = 8 << 10;
-    /** Bytes that are compressed in one turn of the event loop, which takes about a millisecond. */
+    /** Bytes that are compressed in one task of the event loop, which takes about a millisecond. */
     static final int SLICE_BYTES = 64 << 10;
-    /** Bytes that may wait for their turn. Above this, new answers stay as they are. */
+    /** Most bytes that may wait for compression. Above this, new responses aren't compressed. */
     private static final long WAITING_BYTES_MAX = 8 << 20;
 
     private final Deflater deflater = new Deflater(Deflater.BEST_SPEED, true);
     private final byte[] scratch = new byte[16 << 10];
 
-    /** Bytes of all answers that wait for their turn. */
+    /** Bytes of all responses that wait for compression. */
     long waitingBytes;
 
     boolean hasRoom() {
         return waitingBytes <= WAITING_BYTES_MAX;
     }
 
-    /** Deflate blocks that end at a whole byte, and that further blocks may follow. */
+    /** Compresses bytes into deflate blocks that end at a byte boundary, so that further blocks can follow. */
     Buffer deflate(byte[] bytes, int from, int length) {
         deflater.setInput(bytes, from, length);
         Buffer blocks = Buffer.buffer(length / 4);

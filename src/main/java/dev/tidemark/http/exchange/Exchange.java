@@ -33,15 +33,15 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One request and its answer. All routes answer through this class, so that HEAD, problems, unread bodies and clients that left are dealt
- * with in one place. Used on the connection's event loop.
+ * One request and its response. All routes respond through this class, so that HEAD, problems, unread bodies and disconnected clients are handled in one place.
+ * Used on the connection's event loop.
  */
 public final class Exchange {
     private static final CharSequence PROBLEM = HttpHeaders.createOptimized(ProblemJson.MEDIA_TYPE);
     private static final CharSequence NO_STORE = HttpHeaders.createOptimized("no-store");
     private static final CharSequence NOSNIFF_NAME = HttpHeaders.createOptimized("x-content-type-options");
     private static final CharSequence NOSNIFF = HttpHeaders.createOptimized("nosniff");
-    /** Largest part of an answer that is written at once. Thousands of clients may ask at the same moment. */
+    /** Largest part of a response that is written at once. Thousands of clients may ask at the same moment. */
     private static final int SMALL_BYTES_MAX = 32 << 10;
 
     public final HttpServerRequest request;
@@ -52,17 +52,17 @@ public final class Exchange {
     /** Name of the route that handles the request, for {@code /metrics}. */
     public String route = HttpFigures.NO_ROUTE;
 
-    /** Called if the client closes its sending side before the answer has ended. Only for answers that would never end. */
+    /** Called if the client closes its sending side before the response has ended. Set only for responses that would never end. */
     @Nullable
     public Runnable onInputEnd;
 
-    /** Set in a cluster, where the stream may leave this node before the request is answered. */
+    /** Set in a cluster, where the stream may leave this node before the request has its response. */
     public @Nullable Detour detour;
 
     /** The member of a spread stream that a node has chosen for an append; negative for a whole stream. */
     public int member = -1;
 
-    /** True if the answer is compressed for a client that asks, unless it is small or a subscription. */
+    /** True if the response is compressed for a client that accepts that, unless the response is small or a subscription. */
     public boolean compressible;
 
     /** Time after which a page of a list must go out with what it has, because another node waits for it; 0 for no limit. */
@@ -72,17 +72,17 @@ public final class Exchange {
     private final Thread eventLoop = Thread.currentThread();
     private final Context context = Vertx.currentContext();
 
-    /** True if the answer is written in pieces. */
+    /** True if the response is written in pieces. */
     private boolean begun;
 
     private @Nullable GzipAnswer gzip;
 
-    /** Another way to an answer. */
+    /** A fallback that can respond in another way, such as by forwarding the request. */
     public interface Detour {
-        /** True if the request is answered in another way than by this refusal. Asked once at most. */
+        /** Returns true if the detour responds instead of this refusal. Called at most once. */
         boolean takes(ProblemJson refusal);
 
-        /** Called from time to time until the request is answered. */
+        /** Called periodically until the response has ended. */
         void tick(long nowNs);
     }
 
@@ -103,12 +103,12 @@ public final class Exchange {
         return isHead() || request.method().equals(HttpMethod.GET);
     }
 
-    /** The client, with the token that the request shows. */
+    /** The caller, identified by the request's token. */
     public Caller caller() {
         return edge.access.isOpen() ? edge.access.caller(null) : peer.caller(edge.access, shownToken());
     }
 
-    /** The client, with a token that it has shown later. */
+    /** The caller, identified by a token that the client has sent later on the same connection. */
     public Caller caller(String token) {
         return edge.access.caller(token);
     }
@@ -130,7 +130,7 @@ public final class Exchange {
         return name;
     }
 
-    /** Checks that the client is within its bytes a second. */
+    /** Checks that the client is within its limit of bytes per second. */
     public void checkTraffic() {
         if (countsBytes()) {
             edge.limits.checkBytes(client());
@@ -167,29 +167,29 @@ public final class Exchange {
         return edge.clock.monotonicNs();
     }
 
-    // ---- the state of the answer
+    // ---- the state of the response
 
-    /** True if the answer has ended, or nobody is there to get it. */
+    /** True if the response has ended, or the client has disconnected. */
     public boolean answered() {
         return response.ended() || response.closed();
     }
 
-    /** True if the answer has begun and not ended. */
+    /** True if the response has begun and not ended. */
     public boolean isAnswering() {
         return response.headWritten() && !answered();
     }
 
-    /** True if the answer goes to a follower, which may read as slowly as it likes. */
+    /** True if the response goes to a follower, which may read as slowly as it likes. */
     boolean isFollowed() {
         return isAnswering() && onInputEnd != null;
     }
 
-    /** True if neither the answer nor the request's body is under way any more. */
+    /** True if neither the response nor the request's body is under way any more. */
     boolean done() {
         return answered() && (!body.isUnderWay() || response.closed());
     }
 
-    /** Runs {@code then} if the client leaves before the answer has ended. */
+    /** Runs {@code then} if the client leaves before the response has ended. */
     public void onAbandoned(Runnable then) {
         response.closeHandler(v -> {
             if (!response.ended()) {
@@ -205,9 +205,9 @@ public final class Exchange {
         }
     }
 
-    // ---- whole answers
+    // ---- whole responses
 
-    /** Answers with JSON, which ends with a line feed as all JSON answers do, for people who use a terminal. */
+    /** Responds with JSON. Like all JSON responses, it ends with a line feed, for people who use a terminal. */
     public void json(int status, JsonOut json) {
         if (status == 200 && onlyReads() && !peer.intake.admitsResponse(json.length())) {
             refuse(peer.intake.clients().refusal(MemoryUse.RESPONSES));
@@ -229,12 +229,12 @@ public final class Exchange {
         }
     }
 
-    /** Answers with content that is the same for everybody. Clients may keep a copy, as {@code caching} says. */
+    /** Responds with content that is the same for everybody. Clients may keep a copy, as {@code caching} says. */
     public void document(int status, CharSequence contentType, CharSequence caching, byte[] content) {
         document(status, contentType, caching, BufferInternal.buffer(Unpooled.wrappedBuffer(content)));
     }
 
-    /** Answers with content of which clients may keep a copy, as {@code caching} says. */
+    /** Responds with content of which clients may keep a copy, as {@code caching} says. */
     public void document(int status, CharSequence contentType, CharSequence caching, Buffer content) {
         if (!answered()) {
             head(status, contentType);
@@ -243,20 +243,20 @@ public final class Exchange {
         }
     }
 
-    /** Answers that the client's copy is still good. */
+    /** Responds with 304: the client's copy is current. */
     public void unchanged(CharSequence caching) {
         empty(304, caching);
     }
 
     /**
-     * An empty buffer for about so many bytes. Other answers use it next, so it must go to {@link #piece} or {@link #last} in this step of
-     * the event loop.
+     * Returns an empty buffer for about this many bytes. Other responses reuse the buffer, so pass it to {@link #piece} or {@link #last} in this step of the
+     * event loop.
      */
     public JsonOut buffer(long bytes) {
         return edge.answers.lend(bytes);
     }
 
-    /** Sends an answer without content. */
+    /** Sends a response without content. */
     public void empty(int status) {
         empty(status, NO_STORE);
     }
@@ -270,7 +270,7 @@ public final class Exchange {
         }
     }
 
-    /** Sets the status, and the headers that every answer has. */
+    /** Sets the status, and the headers that every response has. */
     private void head(int status, CharSequence contentType) {
         edge.figures.answered(route, status);
         noteStatus(status);
@@ -296,10 +296,10 @@ public final class Exchange {
         return isHead() ? response.end() : response.end(content);
     }
 
-    // ---- answers in pieces
+    // ---- responses in pieces
 
     /**
-     * Begins an answer that is written in pieces. Limits how much of it waits for the client.
+     * Begins a response that is written in pieces. Limits how much of it waits for the client.
      *
      * @param length number of bytes; negative if that isn't known
      * @return false if there is nothing to write, because the client is gone or asked for the head only
@@ -326,7 +326,7 @@ public final class Exchange {
         return true;
     }
 
-    /** Decides how the client will find the end of the answer, and whether the connection stays. */
+    /** Decides how the client will find the end of the response, and whether the connection stays open. */
     public void frame(boolean chunked) {
         if (chunked) {
             if (request.version() == HttpVersion.HTTP_1_0) {
@@ -342,7 +342,7 @@ public final class Exchange {
         return edge.connections.memory;
     }
 
-    /** Size that a piece of an answer may have now. */
+    /** Size that a piece of a response may have now. */
     public int pieceBytes() {
         return edge.connections.memory.pieceBytes();
     }
@@ -354,12 +354,12 @@ public final class Exchange {
         }
     }
 
-    /** Reads a page of about so many bytes of JSON, when there is room for it. The result's handler must count what it {@link #keeps}. */
+    /** Reads a page of about this many bytes of JSON, when there is room for it. The result's handler must count what it {@link #keeps}. */
     public <T> Future<T> page(long jsonBytes, int members, Supplier<Future<T>> read) {
         return peer.intake.withRoom(peer.intake.clients().pageBytes(jsonBytes, members), isAnswering(), read);
     }
 
-    /** Writes a piece, and runs {@code next} when the client can take more. The first piece begins the answer, if that wasn't done. */
+    /** Writes a piece, and runs {@code next} when the client is ready for more. The first piece begins the response, if that wasn't done. */
     public void piece(Accept form, JsonOut piece, Runnable next) {
         if (answered() || (!begun && !begin(form, -1))) {
             return;
@@ -389,7 +389,7 @@ public final class Exchange {
         }
     }
 
-    /** Ends an answer with its last piece, which may be the whole. */
+    /** Ends a response with its last piece, which may be its only one. */
     public void last(Accept form, JsonOut piece) {
         if (answered()) {
             return;
@@ -405,17 +405,17 @@ public final class Exchange {
         }
     }
 
-    /** Writes a last piece, and closes the connection without ending the answer. So the client sees that it isn't complete. */
+    /** Writes a last piece, and closes the connection without ending the response. So the client sees that the response is incomplete. */
     public void breakOff(JsonOut piece) {
         write(piece, peer::close);
     }
 
-    /** Writes a piece that may lie outside the heap. It is released when the socket has taken it. */
+    /** Writes a piece that may lie outside the heap. The piece is released once it is written to the socket. */
     public void write(ByteBuf piece) {
         send(piece, response::write);
     }
 
-    /** Hands bytes to Vert.x and releases them afterwards, because Vert.x doesn't release buffers of others. */
+    /** Passes bytes to Vert.x and releases them afterwards, because Vert.x doesn't release buffers that it didn't allocate. */
     private static void send(ByteBuf bytes, Function<Buffer, Future<Void>> writing) {
         Future<Void> sent;
         try {
@@ -429,7 +429,7 @@ public final class Exchange {
 
     // ---- problems
 
-    /** Answers with a problem that describes the failure. */
+    /** Responds with a problem that describes the failure. */
     public void refuse(Throwable failure) {
         refuse(ProblemJson.of(failure), failure);
     }
@@ -441,7 +441,7 @@ public final class Exchange {
         }
     }
 
-    /** Lets a stored append end the episodes of refusals. */
+    /** Ends the logged episodes of refusals, if this status is that of a stored append. */
     public void noteStatus(int status) {
         RefusalLog refusals = edge.connections.refusals;
         if (refusals.awaitsSuccess() && status >= 200 && status <= 204 && isAppend()) {
@@ -454,7 +454,7 @@ public final class Exchange {
                 && (target.isBelowStream("/events") || target.path().equals("/v1/events") || target.isDurable());
     }
 
-    /** Answers with a problem. Breaks off an answer that has begun, so that the client sees that it isn't complete. */
+    /** Responds with a problem. A response that has begun is broken off instead, so that the client sees that it is incomplete. */
     public void refuse(ProblemJson problem) {
         refuse(problem, null);
     }
@@ -481,20 +481,20 @@ public final class Exchange {
         }
     }
 
-    /** Answers and then closes the connection, even if more comes on it. */
+    /** Responds with a problem and then closes the connection, even if the client has sent more requests. */
     public void refuseAndClose(ProblemJson problem) {
         peer.closeSoon();
         refuse(problem);
     }
 
-    /** Notes that the connection is a WebSocket now. */
+    /** Records that the connection is a WebSocket now. */
     public void upgraded() {
         edge.figures.answered(route, 101);
         edge.forget(peer);
     }
 
     /**
-     * Switches protocols, and gives the bare connection. Another node speaks WebSocket with the client.
+     * Switches protocols, and returns the bare connection. Another node speaks WebSocket with the client.
      *
      * @param early gets the bytes that the client has sent ahead, which Vert.x would drop
      */
@@ -511,7 +511,7 @@ public final class Exchange {
         return request.toNetSocket().onSuccess(bare -> peer.intake.goOn());
     }
 
-    /** Closes the connection with the answer if it can't be used again. */
+    /** Closes the connection after this response, if the connection can't be used again. */
     private void closeIfMust() {
         if (!peer.ending() && !body.costsTheConnection()) {
             return;
@@ -525,7 +525,7 @@ public final class Exchange {
 
     // ---- steps of a route
 
-    /** Hands the result to {@code then}. The client gets any failure as its answer, also a failure of {@code then}. */
+    /** Passes the result to {@code then}. The client gets any failure as its response, also a failure of {@code then}. */
     public <T> void on(Future<T> future, Consumer<T> then) {
         onResult(future, result -> {
             if (result.succeeded()) {
@@ -536,7 +536,7 @@ public final class Exchange {
         });
     }
 
-    /** Hands a result to {@code then}, on the connection's event loop, whatever thread the result comes on. */
+    /** Passes a result to {@code then}, on the connection's event loop, whatever thread the result comes on. */
     public <T> void onResult(Future<T> future, Handler<AsyncResult<T>> then) {
         future.onComplete(result -> {
             if (Thread.currentThread() == eventLoop) {
@@ -547,12 +547,12 @@ public final class Exchange {
         });
     }
 
-    /** True if {@link #inTurn} writes so many bytes at once. */
+    /** True if {@link #inTurn} writes this many bytes at once. */
     public static boolean isSmall(long bytes) {
         return bytes <= SMALL_BYTES_MAX;
     }
 
-    /** Runs a step that writes so many bytes: at once if they are few, otherwise when other work of this event loop has had its turn. */
+    /** Runs a step that writes this many bytes: at once if they are few, otherwise after the other waiting work of this event loop. */
     public void inTurn(long bytes, Runnable step) {
         if (isSmall(bytes)) {
             guard(step);
@@ -561,12 +561,12 @@ public final class Exchange {
         }
     }
 
-    /** Runs a step after other work of this event loop has had its turn. */
+    /** Runs a step after the other waiting work of this event loop. */
     public void later(Runnable step) {
         VertxLoops.inTurn(context, () -> guard(step));
     }
 
-    /** Runs a step of a route. The client gets an exception of the step as its answer. */
+    /** Runs a step of a route. The client gets an exception of the step as its response. */
     public void guard(Runnable step) {
         try {
             step.run();

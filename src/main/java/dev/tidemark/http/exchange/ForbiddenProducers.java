@@ -6,8 +6,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Slows down producers of the Durable Streams protocol that may not write. Their client takes each 403 for an old epoch: it repeats the
- * request at once, and never shows the reason. Any thread.
+ * Slows down producers of the Durable Streams protocol that may not write. Their client treats each 403 as a stale epoch: it repeats the request at once, and
+ * never shows the reason. Any thread.
  */
 final class ForbiddenProducers {
     static final long PAUSE_MS = 1_000;

@@ -7,8 +7,8 @@ import java.util.zip.CRC32;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The body of one answer in gzip (RFC 1952). The client can decode each piece as it arrives. An answer that is broken off lacks both its
- * last chunk and gzip's trailer. Used on the connection's event loop.
+ * The body of one response in gzip (RFC 1952). The client can decode each piece as it arrives. A response that is broken off lacks both its last chunk and
+ * gzip's trailer. Used on the connection's event loop.
  */
 final class GzipAnswer {
     private static final byte[] HEADER = {0x1f, (byte) 0x8b, 8, 0, 0, 0, 0, 0, 0, (byte) 0xff};
@@ -18,7 +18,7 @@ final class GzipAnswer {
     private final Exchange exchange;
     private final Compressor compressor;
     private final CRC32 checksum = new CRC32();
-    /** Modulo 2^32, as the trailer has it. */
+    /** Number of bytes before compression, modulo 2^32 as in gzip's trailer. */
     private int plainBytes;
 
     private GzipAnswer(Exchange exchange, Compressor compressor) {
@@ -33,11 +33,11 @@ final class GzipAnswer {
     }
 
     /**
-     * Begins a compressed answer, whose status and other headers are set. HTTP/1.0 gets none: without a length and without chunks, an
-     * answer that was broken off would look whole.
+     * Begins a compressed response, whose status and other headers are set. HTTP/1.0 gets no compression: without a length and without chunks, a response that
+     * was broken off would look complete.
      *
      * @param length bytes before compression; negative if that isn't known
-     * @return null if the answer stays as it is
+     * @return null if the response stays uncompressed
      */
     static @Nullable GzipAnswer begin(Exchange exchange, Compressor compressor, long length) {
         var headers = exchange.response.headers();
@@ -56,7 +56,7 @@ final class GzipAnswer {
         return new GzipAnswer(exchange, compressor);
     }
 
-    /** Writes a piece, one slice in each turn of the event loop, and then runs {@code then}. The bytes must not change until then. */
+    /** Writes a piece, one slice in each task of the event loop, and then runs {@code then}. The bytes must not change until then. */
     void write(byte[] bytes, int length, Runnable then) {
         write(bytes, 0, length, then);
     }
@@ -82,7 +82,7 @@ final class GzipAnswer {
         });
     }
 
-    /** Writes the last piece as {@link #write} does, and ends the answer. */
+    /** Writes the last piece as {@link #write} does, and ends the response. */
     void end(byte[] bytes, int length) {
         write(
                 bytes,

@@ -5,9 +5,9 @@ import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicLongArray;
 
-/** Figures about the requests of one edge. The edge's event loop writes, any thread reads. */
+/** Metrics of the requests of one edge. The edge's event loop writes, any thread reads. */
 public final class HttpFigures {
-    /** Stands for a request that came to no route, because it was refused before or its path is unknown. */
+    /** The route label of a request that reached no route, because it was refused earlier or its path is unknown. */
     public static final String NO_ROUTE = "none";
 
     private static final int STATUS_MIN = 100;
@@ -17,10 +17,10 @@ public final class HttpFigures {
     public final DurationHistogram liveAcks = new DurationHistogram();
 
     public final DurationHistogram archivedAcks = new DurationHistogram();
-    /** Number of answers by route, then by status. */
+    /** Number of responses by route, then by status. */
     private final Map<String, AtomicLongArray> answers = new ConcurrentHashMap<>();
 
-    /** Takes the number of answers of a route with a status. */
+    /** Receives the number of responses for one route and status. */
     @FunctionalInterface
     public interface AnswerCounts {
         void count(String route, int status, long answers);
@@ -36,7 +36,7 @@ public final class HttpFigures {
         byStatus.setRelease(status - STATUS_MIN, byStatus.getPlain(status - STATUS_MIN) + 1);
     }
 
-    /** Tells all numbers that aren't 0. */
+    /** Reports all counts that aren't 0. */
     public void answers(AnswerCounts to) {
         answers.forEach((route, byStatus) -> {
             for (int i = 0; i < byStatus.length(); i++) {

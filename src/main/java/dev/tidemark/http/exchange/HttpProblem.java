@@ -1,6 +1,6 @@
 package dev.tidemark.http.exchange;
 
-/** Refusals by HTTP itself, before any {@link dev.tidemark.event.id.Problem} could come up. */
+/** Refusals at the level of HTTP itself, which have no {@link dev.tidemark.event.id.Problem}. */
 public enum HttpProblem {
     MALFORMED(400, "malformed_request", "Malformed request"),
     REQUEST_TIMEOUT(408, "request_timeout", "Request took too long"),

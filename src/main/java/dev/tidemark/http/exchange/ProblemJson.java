@@ -42,7 +42,7 @@ public record ProblemJson(
     private static final short BAD_REQUEST_CODE = 4500;
     private static final String TYPE_PREFIX = "urn:tidemark:problem:";
 
-    /** The answer to {@code failure}. Anything but a {@link Problem} is a defect, which is logged and not shown to the client. */
+    /** Converts {@code failure}. Anything but a {@link Problem} is a defect, which is logged and not shown to the client. */
     public static ProblemJson of(Throwable failure) {
         if (failure instanceof Problem problem) {
             Kind kind = problem.kind();
@@ -62,7 +62,7 @@ public record ProblemJson(
         return of(new Problem(Kind.INTERNAL, "the server failed to handle this; its log says why"));
     }
 
-    /** A full disk has the kind of an overload, on which clients rely. That kind's title would mislead people. */
+    /** Returns a problem's title. A full disk has the kind {@code OVERLOADED}, on which clients rely, but that kind's title would mislead people. */
     private static String title(Problem problem) {
         boolean isDisk = problem.kind() == Kind.OVERLOADED && RefusalCause.of(problem) == RefusalCause.DISK;
         return isDisk ? "The disk is nearly full" : problem.kind().title();
@@ -116,7 +116,7 @@ public record ProblemJson(
         };
     }
 
-    /** The refusal of input that Netty couldn't turn into a request, for the {@code cause} that it gave. */
+    /** Builds the refusal of input that Netty couldn't turn into a request, for the {@code cause} that it reported. */
     public static ProblemJson ofInvalid(Throwable cause, int headerBytesMax) {
         if (cause instanceof TooLongHttpLineException) {
             return of(
@@ -151,7 +151,7 @@ public record ProblemJson(
         }
     }
 
-    /** The body of an HTTP answer. */
+    /** The body of an HTTP response. */
     Buffer body() {
         return object().ascii("\n").buffer();
     }
@@ -162,8 +162,7 @@ public record ProblemJson(
     }
 
     /**
-     * The {@code error} message of WebSocket and SSE. The problem's type stands under {@code problem}, because {@code type} is the
-     * message's own.
+     * The {@code error} message of WebSocket and SSE. The problem's type is in the field {@code problem}, because {@code type} is the message's own.
      *
      * @param cursor position to resume from; null if nothing can be resumed
      */

@@ -12,11 +12,11 @@ import java.util.List;
 import java.util.regex.Pattern;
 
 /**
- * Decodes a request only when the one before is answered and the client takes its answers. The body of a request that has begun doesn't
- * wait for that.
+ * Decodes a request only when the previous one has its response, and the client is reading its responses. The body of a request that has begun doesn't wait for
+ * that.
  */
 public final class RequestDecoder extends VertxHttpRequestDecoder {
-    /** Greatest size of a piece in which a body is handed on. */
+    /** Greatest size of a piece in which a body is passed on. */
     private static final int BODY_PIECE_BYTES = 64 << 10;
 
     private static final Pattern OTHER_VERSION = Pattern.compile("HTTP/(?!1\\.[01])\\d(\\.\\d)?");
@@ -47,7 +47,7 @@ public final class RequestDecoder extends VertxHttpRequestDecoder {
         }
     }
 
-    /** Takes away the bytes that wait behind the request under way. */
+    /** Removes and returns the buffered bytes after the current request. */
     Buffer takeRest() {
         byte[] rest = new byte[actualReadableBytes()];
         internalBuffer().readBytes(rest);

@@ -8,7 +8,7 @@ import io.vertx.core.http.HttpHeaders;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** The headers that appends and tails look for. Each name keeps its hash, so that a header that is absent costs next to nothing. */
+/** The names of the headers that appends and tails read. Each name caches its hash, so that looking up an absent header costs next to nothing. */
 public final class RequestHeader {
     public static final CharSequence HOST = named("Host");
     public static final CharSequence ORIGIN = named("Origin");

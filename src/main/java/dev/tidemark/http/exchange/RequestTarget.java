@@ -12,10 +12,10 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A request target, taken apart as it came. Nothing is normalized, and percent-encoding is decoded exactly once, after the path was split.
+ * A request target, split into its raw parts. Nothing is normalized, and percent-encoding is decoded exactly once, after the path was split.
  *
  * @param path the raw path, starting with {@code /}; or {@code *}
- * @param query the raw query behind {@code ?}; null if there was none
+ * @param query the raw query after {@code ?}; null if there was none
  * @param authority host and port of a target in absolute form; null otherwise
  */
 public record RequestTarget(
@@ -51,7 +51,7 @@ public record RequestTarget(
     }
 
     /**
-     * The stream that the path leads to, or to something below it.
+     * Returns the stream that the path names, also if more follows the name.
      *
      * @throws Problem not found if the path doesn't name a stream; bad request if the name isn't legal
      */

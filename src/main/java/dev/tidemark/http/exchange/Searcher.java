@@ -16,12 +16,12 @@ public final class Searcher implements Search.Client {
         this.isThere = isThere;
     }
 
-    /** A client that is there until its request is answered or abandoned. */
+    /** Returns a client that counts as connected until its request has a response or is abandoned. */
     public static Search.Client whileUnanswered(Exchange exchange) {
         return new Searcher(exchange, () -> !exchange.answered());
     }
 
-    /** The search of a read or a tail. It stops when the request is answered or abandoned. */
+    /** Creates the search of a read or a tail, which stops when the request has a response or is abandoned. */
     public static Search search(Exchange exchange, Reads reads, StreamName name, Filter filter) {
         return new Search(
                 reads,
@@ -32,7 +32,7 @@ public final class Searcher implements Search.Client {
                 exchange.peer.intake.clients());
     }
 
-    /** The search of a subscription. It stops when {@code isThere} says false. */
+    /** Creates the search of a subscription, which stops when {@code isThere} returns false. */
     public static Search search(
             Exchange exchange, Reads reads, StreamName name, Filter filter, BooleanSupplier isThere) {
         return new Search(

@@ -5,11 +5,11 @@ import java.util.Base64;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Finds the token of a request: behind {@code Bearer}, as the password of Basic authentication, or for browsers, which can't set a header
- * on a WebSocket, in a subprotocol {@code bearer.TOKEN}.
+ * Finds the token of a request: after {@code Bearer}, as the password of Basic authentication, or for browsers, which can't set a header on a WebSocket, in a
+ * subprotocol {@code bearer.TOKEN}.
  *
- * <p>A browser that was once asked for a password sends it again by itself, whichever page makes the request. So the server never asks for
- * Basic authentication, and doesn't take it from pages of other origins.
+ * <p>A browser that was once asked for a password sends it again by itself, whichever page makes the request. So the server never asks for Basic
+ * authentication, and doesn't accept it from pages of other origins.
  */
 public final class ShownToken {
     private static final String BEARER = "Bearer ";
@@ -19,7 +19,7 @@ public final class ShownToken {
     private ShownToken() {}
 
     /**
-     * The token; null if the headers show none in a form that is taken.
+     * Returns the token; null if the headers have none in an accepted form.
      *
      * @param authorization the header {@code Authorization}
      * @param protocols the header {@code Sec-WebSocket-Protocol}
@@ -28,7 +28,7 @@ public final class ShownToken {
         if (authorization != null && has(BEARER, authorization)) {
             return authorization.substring(BEARER.length()).strip();
         }
-        // This goes before a password, which may be meant for a proxy.
+        // A subprotocol takes precedence over a password, which may be meant for a proxy.
         for (String protocol : protocols == null ? new String[0] : protocols.split(",")) {
             if (protocol.strip().startsWith(BEARER_PROTOCOL)) {
                 return protocol.strip().substring(BEARER_PROTOCOL.length());

@@ -1,4 +1,4 @@
-/** One request with its answer, and the connection under it. */
+/** One request with its response, and the connection that carries them. */
 @NullMarked
 @CheckReturnValue
 package dev.tidemark.http.exchange;

@@ -7,7 +7,7 @@ import io.vertx.core.Vertx;
 import java.util.Objects;
 import java.util.function.Consumer;
 
-/** Looks again and again for the stream of a follower that waits for its creation. Used on the connection's event loop. */
+/** Polls for the stream of a follower that waits for the stream's creation. Used on the connection's event loop. */
 final class AwaitedStream {
 
     private static final long PAUSE_MS_MIN = 20;
@@ -24,8 +24,8 @@ final class AwaitedStream {
     }
 
     /**
-     * Lets a session wait. All events of a stream that comes later are new, so the session then begins at the first one. A follower with a
-     * position doesn't wait, because its stream has been there and is gone.
+     * Lets a session wait for a missing stream. All events of a stream that is created later are new, so the session then begins at the first one. A follower
+     * with a position doesn't wait, because its stream has existed and is gone.
      */
     static void await(FollowSession session, SubscribeRequest request, Consumer<SubscribeRequest> subscribe) {
         if (!session.resumes) {

@@ -16,9 +16,9 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reads the messages that a client sends on its WebSocket. Hands those on that the session knows, and reports anything else as an error on
- * that socket only. Stands in front of Vert.x, which gets only pings, pongs and close frames. Vert.x would cut the connection after a broken
- * frame, with bytes unread, and the client would never see why. Used on the connection's event loop.
+ * Reads the messages that a client sends on its WebSocket. Passes known messages to the session, and reports anything else as an error on that socket only.
+ * This handler comes before Vert.x's, which gets only pings, pongs and close frames. After a broken frame, Vert.x would close the connection with bytes unread,
+ * and the client would never see the reason. Used on the connection's event loop.
  */
 final class ClientMessages extends ChannelInboundHandlerAdapter {
     private static final int COMPLAINTS_MAX = 100;
@@ -28,13 +28,13 @@ final class ClientMessages extends ChannelInboundHandlerAdapter {
         /** Acts on a message; false if its type is unknown. */
         boolean obeys(String type, Map<String, @Nullable Object> message);
 
-        /** The known messages, in words. */
+        /** Describes the known messages, for an error's text. */
         String allowed();
 
-        /** The client has broken the protocol, and the socket is being closed. */
+        /** Reports that the client has broken the protocol, and that the socket is being closed. */
         void broken();
 
-        /** More may be written. */
+        /** Reports that more may be written. */
         void drained();
 
         /** True if a wrong message must not end the socket, because many subscriptions share it. */

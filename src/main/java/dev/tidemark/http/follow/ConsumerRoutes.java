@@ -18,12 +18,12 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
 
-/** Serves the consumers of groups that wait for events: takes over HTTP, and WebSockets. Keeps those of this event loop. */
+/** Serves the consumers of groups that wait for events: takes over HTTP, and WebSockets. Tracks the consumers of this event loop. */
 public final class ConsumerRoutes {
     private static final List<String> WEB_SOCKET = List.of("consumer", "max", "heartbeat");
-    /** The answer of a take ends with the event that reaches this size. It is built in one piece. */
+    /** Size limit of a take's response, which ends with the event that reaches this size. The response is built in one piece. */
     private static final int TAKE_BYTES_MAX = 4 << 20;
-    /** All that a socket holds fits into one message of its client, also with the longest ids. */
+    /** Most events that a socket holds. Their ids then fit into one message of the client, even in their longest form. */
     private static final int HELD_MAX = 1_000;
 
     private static final long TURN_NS = 250_000_000;
@@ -37,7 +37,7 @@ public final class ConsumerRoutes {
     private final GroupCalls calls;
     private final Set<WaitingTake> takes = new HashSet<>();
     private final Set<ConsumerSession> sessions = new HashSet<>();
-    /** Also the sockets that were refused, until they are closed. */
+    /** All open sockets, including refused ones until they are closed. */
     private final Set<WebSocketOutput> sockets = new HashSet<>();
 
     private long turnNs;
@@ -53,7 +53,7 @@ public final class ConsumerRoutes {
         turnNs = clock.monotonicNs();
     }
 
-    /** A take that may wait counts as a subscription. */
+    /** Handles a take over HTTP. A take that may wait counts against the client's limit of subscriptions. */
     public void take(Exchange exchange, GroupId group) {
         GroupRequest.collectIds(exchange, request -> {
             Take take = request.take(Math.min(TAKE_BYTES_MAX, options.limits().pageBytesMax()));
@@ -138,7 +138,7 @@ public final class ConsumerRoutes {
         sessions.removeIf(ConsumerSession::isOver);
     }
 
-    /** Ends a socket, so that a new connection has a place. False if there is none. */
+    /** Ends a socket, to make room for a new connection. False if there is none. */
     public boolean makesRoom() {
         for (ConsumerSession session : sessions) {
             if (!session.isOver()) {
@@ -149,14 +149,14 @@ public final class ConsumerRoutes {
         return false;
     }
 
-    /** Ends all waits, and gives back what the sockets hold. */
+    /** Ends all waits, and releases the events that the sockets hold. */
     public void stop() {
         stopping = true;
         List.copyOf(takes).forEach(WaitingTake::withdraw);
         sessions.forEach(session -> session.end(STOPPING));
     }
 
-    /** Cuts off the sockets that are still there. */
+    /** Cuts off the sockets that are still open. */
     public void kill() {
         sockets.forEach(WebSocketOutput::kill);
     }

@@ -40,8 +40,8 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The WebSocket of one consumer. Takes events whenever the socket holds fewer than it may, applies the client's verbs, and answers them in
- * their order. Used on the connection's event loop.
+ * The WebSocket of one consumer. Takes events whenever the socket holds fewer than it may, applies the client's actions, such as acknowledgements, and responds
+ * to them in order. Used on the connection's event loop.
  */
 final class ConsumerSession implements ClientMessages.Receiver {
     private static final Map<String, Verb> VERBS =
@@ -54,7 +54,7 @@ final class ConsumerSession implements ClientMessages.Receiver {
             .toList();
 
     private static final int TAKE_BYTES_MAX = 256 << 10;
-    /** Most messages and ids together that may wait for their answers. */
+    /** Most messages and ids together that may wait for their responses. */
     private static final int UNANSWERED_MAX = 20_000;
     /** Time that a full socket may be silent before the group is asked what the consumer still holds. */
     private static final long FULL_NS = 1_000_000_000;
@@ -62,7 +62,11 @@ final class ConsumerSession implements ClientMessages.Receiver {
     /** @param max most events that the socket holds */
     record Terms(Caller caller, GroupId group, String consumer, int max, long heartbeatMs) {}
 
-    /** @param weight the message's part of {@link #UNANSWERED_MAX} */
+    /**
+     * The pending response to one message.
+     *
+     * @param weight the message's part of {@link #UNANSWERED_MAX}
+     */
     private record Answer(Future<JsonOut> message, int weight) {}
 
     private final WebSocketOutput output;
@@ -73,7 +77,7 @@ final class ConsumerSession implements ClientMessages.Receiver {
     private final Runnable whenOver;
     private final ContextInternal context = ContextInternal.current();
 
-    /** The events that were sent, and that the client hasn't given up. */
+    /** The events that were sent, and that the client hasn't acknowledged, released, postponed or rejected. */
     private final Set<Position> held = new HashSet<>();
 
     private final Queue<Answer> answers = new ArrayDeque<>();
@@ -87,7 +91,7 @@ final class ConsumerSession implements ClientMessages.Receiver {
     private boolean looking;
     private boolean hasLeft;
 
-    /** True once the group is done with a finished stream. The socket closes when the client has all its answers. */
+    /** True once the group is done with a finished stream. The socket closes when the client has all its responses. */
     private boolean finished;
 
     private boolean over;
@@ -115,7 +119,7 @@ final class ConsumerSession implements ClientMessages.Receiver {
         });
     }
 
-    /** Gives back what the consumer holds from an earlier socket, as after a kill of the server. Else later events would overtake these. */
+    /** Releases the events that the consumer holds from an earlier socket, as after a kill of the server. Otherwise later events would overtake these. */
     private Future<Groups.Settled> releaseEarlier() {
         return stillHeld(GroupLimits.EVENTS_MAX)
                 .compose(ids -> groups.settle(terms.group(), new Settle(Verb.RELEASE, terms.consumer(), ids, 0L, "")));
@@ -131,7 +135,7 @@ final class ConsumerSession implements ClientMessages.Receiver {
                         .toList());
     }
 
-    /** Makes a call without which the session can't go on. */
+    /** Makes a call whose failure ends the session. */
     private <T> void call(Supplier<Future<T>> call, Consumer<T> then) {
         calls.make(call, () -> !over).onComplete(then::accept, this::fail);
     }
@@ -170,7 +174,7 @@ final class ConsumerSession implements ClientMessages.Receiver {
             return;
         }
         ticket = GroupRequest.ticket();
-        // A repetition has the same ticket, so it takes back what a failed try may have given.
+        // A retry has the same ticket, so it withdraws any events that a failed try has delivered.
         Take take = new Take(
                 terms.consumer(), free, TAKE_BYTES_MAX, GroupLimits.WAIT_MS_MAX, List.of(), Take.Mode.AHEAD, ticket);
         calls.make(() -> groups.take(terms.group(), take), () -> !over && !hasLeft)
@@ -183,7 +187,7 @@ final class ConsumerSession implements ClientMessages.Receiver {
 
     private void taken(Taken taken) {
         if (!isPermitted()) {
-            // The withdrawal at the end may have overtaken the take.
+            // The session's final withdrawal may have overtaken this take.
             withdraw();
             return;
         }
@@ -212,7 +216,7 @@ final class ConsumerSession implements ClientMessages.Receiver {
         context.runOnContext(v -> sendAnswers());
     }
 
-    /** Notes the events as held, and makes a frame of each. */
+    /** Records the events as held, and encodes each as a frame. */
     private ByteBuf frames(Taken taken) {
         ByteBuf frames =
                 Unpooled.buffer(GroupJson.bytes(taken) + 32 * taken.deliveries().size());
@@ -233,7 +237,7 @@ final class ConsumerSession implements ClientMessages.Receiver {
         context.dispatch(this::takeIfFree);
     }
 
-    /** Frees the places of events that have become due, or that somebody else has acknowledged. Else the socket would stay full. */
+    /** Forgets the held events that have become due, or that another client has acknowledged. Otherwise the socket would stay full. */
     private void lookAtHeld() {
         looking = true;
         long takenNs = lastTakenNs;
@@ -247,7 +251,7 @@ final class ConsumerSession implements ClientMessages.Receiver {
         });
     }
 
-    // ---- the client's verbs
+    // ---- the client's actions
 
     @Override
     public boolean obeys(String type, Map<String, @Nullable Object> message) {
@@ -291,7 +295,7 @@ final class ConsumerSession implements ClientMessages.Receiver {
         takeIfFree();
     }
 
-    /** Ends the deliveries, and gives the release of all that was sent. */
+    /** Ends the deliveries, and returns a release of all events that the socket holds. */
     private Settle leave(GroupRequest request) {
         Settle release = request.leave(terms.consumer(), List.copyOf(held));
         hasLeft = true;
@@ -306,7 +310,7 @@ final class ConsumerSession implements ClientMessages.Receiver {
         Verb verb = settle.verb();
         int refusal = verb == Verb.RELEASE || verb == Verb.POSTPONE || verb == Verb.REJECT ? 1 : 0;
         if (verb == Verb.ACK || refusal > 0) {
-            // Freed before the verb is stored, so that the next take shares its wait for the disk.
+            // Free the slots before the action is stored, so that the next take shares its wait for the disk.
             Objects.requireNonNull(settle.ids()).forEach(held::remove);
         }
         refusals += refusal;
@@ -369,7 +373,7 @@ final class ConsumerSession implements ClientMessages.Receiver {
         context.dispatch(this::finish);
     }
 
-    /** Ends the session without a word. Its events are due at once. */
+    /** Ends the session without sending a message. Its events are due at once. */
     void finish() {
         if (over) {
             return;
@@ -397,7 +401,7 @@ final class ConsumerSession implements ClientMessages.Receiver {
         }
     }
 
-    /** Ends the session, because the server shuts down or has no place for it any more. */
+    /** Ends the session, because the server shuts down or has no room for it any more. */
     void end(String why) {
         fail(new Problem(Problem.Kind.UNAVAILABLE, why + "; reconnect"));
     }

@@ -16,9 +16,8 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The lists of events that were encoded last on this event loop. Followers that get the same list object share its bytes, in each form.
- * Several lists are kept, because several streams take turns, and some followers of a stream are a little behind the others. Owned by one
- * event loop.
+ * A cache of the lists of events that were encoded last on this event loop. Followers that get the same list object share its bytes, in each form. Several
+ * lists are kept, because the loop serves several streams, and some followers of a stream lag the others a little. Owned by one event loop.
  */
 public final class EncodingCache {
     private static final int KEPT_MAX = 8;
@@ -36,7 +35,7 @@ public final class EncodingCache {
 
     private final FollowFigures figures;
     private final WebSocketFrames compression = new WebSocketFrames();
-    /** Encoded lists; the one that was asked for last comes first. */
+    /** The encoded lists, most recently used first. */
     private final Deque<Encoded> kept = new ArrayDeque<>();
 
     private long keptBytes;
@@ -60,7 +59,7 @@ public final class EncodingCache {
     }
 
     /**
-     * The events as whole WebSocket frames. The caller owns one reference and gives it to the socket.
+     * The events as whole WebSocket frames. The caller owns one reference and passes it to the socket.
      *
      * @param batch true for several events in a frame
      * @param compressed true for messages of permessage-deflate
@@ -81,7 +80,7 @@ public final class EncodingCache {
         return in(compressed ? Form.COMPRESSED_BATCHES : Form.BATCHES, of(stream, events), allocator);
     }
 
-    /** The same as Server-Sent Events. */
+    /** Batches that name their stream, as Server-Sent Events. */
     ByteBuf serverSentBatches(StreamName stream, List<Slice> events, ByteBufAllocator allocator) {
         return in(Form.SERVER_SENT, of(stream, events), allocator);
     }
@@ -133,7 +132,7 @@ public final class EncodingCache {
         return encoded;
     }
 
-    /** Drops lists that weren't asked for lately. The list asked for now stays, however large it is. */
+    /** Drops the least recently used lists. The newest list stays, however large it is. */
     private void dropOldest() {
         while (kept.size() > 1 && (kept.size() > KEPT_MAX || keptBytes > KEPT_BYTES_MAX)) {
             release(kept.removeLast());

@@ -14,8 +14,8 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A follower's event stream (Server-Sent Events). The answer's head goes out with the first message. So a problem before that becomes an
- * answer with a status of its own, and a browser doesn't retry for ever.
+ * A follower's event stream (Server-Sent Events). The response's head goes out with the first message. So a problem before that becomes a response with a
+ * status of its own, and a browser doesn't retry for ever.
  */
 final class EventStreamOutput implements ConnectionOutput {
     private final Exchange exchange;
@@ -65,7 +65,7 @@ final class EventStreamOutput implements ConnectionOutput {
         exchange.response.write(out.ascii("\n" + lastLine + "\n").buffer());
     }
 
-    /** Begins the answer if necessary. False if there is no answer to write into any more. */
+    /** Begins the response if necessary. Returns false if the response has ended already. */
     boolean begin() {
         if (exchange.answered()) {
             return false;
@@ -113,7 +113,7 @@ final class EventStreamOutput implements ConnectionOutput {
         end();
     }
 
-    /** Status 204 is the only answer that stops an {@code EventSource} without an error. */
+    /** Responds with 204 to a client that resumes, because only that status stops an {@code EventSource} without an error. */
     @Override
     public boolean turnsAway() {
         boolean resumes = !begun && exchange.request.getHeader("Last-Event-ID") != null;
@@ -123,7 +123,7 @@ final class EventStreamOutput implements ConnectionOutput {
         return resumes;
     }
 
-    /** Ends the answer, because the client has everything that it asked for. */
+    /** Ends the response, because the client has everything that it asked for. */
     void end() {
         if (begin()) {
             exchange.response.end();

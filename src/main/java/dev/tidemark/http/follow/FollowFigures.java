@@ -7,33 +7,33 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.atomic.LongAdder;
 
-/** Counts what the followers of one event loop were given. That loop writes, any thread reads. */
+/** Metrics of the followers of one event loop. That loop writes, any thread reads. */
 public final class FollowFigures {
     final LongAdder given = new LongAdder();
     final LongAdder encoded = new LongAdder();
     volatile long waitingBytes;
     volatile long parked;
-    /** Time from an event's id to the moment when a follower at the tail is given the event. */
+    /** Time from an event's id to its delivery to a follower at the tail. */
     public final DurationHistogram lag = new DurationHistogram();
 
     private final Map<Closed, LongAdder> closed = new EnumMap<>(Closed.class);
 
     /** Reasons why a subscription ends. */
     public enum Closed {
-        /** The client left, or didn't answer any more. */
+        /** The client disconnected, or stopped responding. */
         CLIENT,
-        /** The server shuts down, has no place, or has lost touch with Redis. The client is asked to come again. */
+        /** The server shuts down, has no room, or can't reach Redis. The client is asked to reconnect. */
         UNAVAILABLE,
-        /** The client took its events too slowly, and had asked to be closed then. */
+        /** The client read its events too slowly, and had asked to be closed in that case. */
         TOO_SLOW,
         /** The request or a message was wrong. */
         BAD_REQUEST,
         FORBIDDEN,
         /** There is no such stream, or it was deleted. */
         NO_STREAM,
-        /** The next events are gone, and the client had asked to be closed then. */
+        /** The next events are gone, and the client had asked to be closed in that case. */
         EXPIRED,
-        /** The client has got the stream's finish. */
+        /** The client has received the stream's finish. */
         FINISHED,
         /** The server failed. */
         ERROR;
@@ -62,7 +62,7 @@ public final class FollowFigures {
         }
     }
 
-    /** Counts events that a follower got. */
+    /** Counts events that were delivered to a follower. */
     public void gave(int events) {
         given.add(events);
     }
@@ -80,12 +80,12 @@ public final class FollowFigures {
         return Objects.requireNonNull(closed.get(reason));
     }
 
-    /** Events given to followers. An event counts once for each follower. */
+    /** Number of events delivered to followers. An event counts once for each follower. */
     public long events() {
         return given.sum();
     }
 
-    /** Events encoded into frames or lines. There are fewer of these, because followers at the same position share them. */
+    /** Number of events encoded into frames or lines. This is lower than {@link #events}, because followers at the same position share an encoding. */
     public long encodedEvents() {
         return encoded.sum();
     }

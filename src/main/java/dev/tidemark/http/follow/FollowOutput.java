@@ -24,7 +24,7 @@ interface FollowOutput {
     /** True if more may be written now. */
     boolean writable();
 
-    /** False when the client has got everything or is gone. */
+    /** False once the output has ended, or the client has disconnected. */
     boolean isOpen();
 
     /**
@@ -34,10 +34,10 @@ interface FollowOutput {
      */
     void fail(ProblemJson problem, @Nullable Cursor cursor);
 
-    /** Closes after the last message, in a way that tells the client not to come again. */
+    /** Closes after the last message, in a way that keeps the client from reconnecting. */
     void finished();
 
-    /** Tells a client that resumes behind the finish not to come again, before anything was written. False if there is no such way. */
+    /** Keeps a client that resumes after the finish from reconnecting, before anything was written. Returns false if this output can't do that. */
     default boolean turnsAway() {
         return false;
     }

@@ -42,7 +42,7 @@ import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/** Serves followers of a stream, over WebSocket or as an event stream. Starts their sessions, and keeps those of this event loop. */
+/** Serves followers of a stream, over WebSocket or as an event stream. Starts their sessions, and tracks the sessions of this event loop. */
 public final class FollowRoutes {
     private static final List<String> WEB_SOCKET =
             List.of("after", "tail", "view", "batch", "on_gap", "slow", "heartbeat", "member", "filter", "wait");
@@ -50,7 +50,7 @@ public final class FollowRoutes {
             "after", "tail", "view", "on_gap", "slow", "heartbeat", "last_event_id", "member", "filter", "wait");
     private static final int HEARTBEAT_SECONDS_MAX = 60;
     private static final Pattern KEY = Pattern.compile("[A-Za-z0-9+/]{22}==");
-    /** Followers have their turn with one in so many ticks, so that thousands of waiting ones cost little. */
+    /** Followers are ticked only once in this many ticks, so that thousands of waiting ones cost little. */
     private static final int TICKS_A_TURN = 3;
 
     private static final String STOPPING = "the server is stopping";
@@ -85,7 +85,7 @@ public final class FollowRoutes {
         upgrade(exchange, (socket, output) -> opened(exchange, socket, output));
     }
 
-    /** Makes a WebSocket of the connection, or refuses the request. */
+    /** Upgrades the connection to a WebSocket, or refuses the request. */
     void upgrade(Exchange exchange, BiConsumer<ServerWebSocket, WebSocketOutput> then) {
         String missing = whatTheUpgradeLacks(exchange);
         if (missing != null) {
@@ -116,7 +116,7 @@ public final class FollowRoutes {
         return key != null && KEY.matcher(key).matches() ? null : "Sec-WebSocket-Key must be 16 bytes in base64";
     }
 
-    /** Checks the target beforehand, because Vert.x's handshake parses strictly and would answer in its own words. */
+    /** Checks the target beforehand, because Vert.x's handshake parses strictly and would respond with its own error. */
     private static void checkTarget(Exchange exchange) {
         try {
             var unused = new URI(exchange.request.uri());
@@ -162,7 +162,7 @@ public final class FollowRoutes {
                 exchange, List.of("streams"), body -> manyInResponse(exchange, body.get("streams"), heartbeatMs));
     }
 
-    /** Gives the time between heartbeats. */
+    /** Checks a request for many streams, and returns the time between heartbeats. */
     private long admitMany(Exchange exchange) {
         exchange.caller().mustBeKnown();
         if (stopping) {
@@ -220,7 +220,11 @@ public final class FollowRoutes {
 
     // ---- all followers
 
-    /** @param lastEventId position with which a browser resumes; goes before everything in the query */
+    /**
+     * Checks a follower's request, and starts its subscription.
+     *
+     * @param lastEventId position with which a browser resumes; overrides any start in the query
+     */
     private void start(FollowSession session, Exchange exchange, List<String> allowed, @Nullable String lastEventId) {
         followers.add(session);
         try {
@@ -251,7 +255,7 @@ public final class FollowRoutes {
         }
     }
 
-    /** The way to start a session's subscriptions. Its filter counts from now on. */
+    /** Returns the function that starts a session's subscriptions. The session's filter counts against the limit of filters from now on. */
     BiFunction<SubscribeRequest, Subscriber, Subscription> subscribing(
             FollowSession session, Exchange exchange, Reads reads, StreamName name, @Nullable Filter filter) {
         if (filter == null) {
@@ -295,14 +299,14 @@ public final class FollowRoutes {
                 Slow.valueOf(slow.toUpperCase(Locale.ROOT)));
     }
 
-    /** True if a follower is there whose connection isn't closed yet. */
+    /** True if any follower's connection is still open. */
     public boolean isBusy() {
         return followers.stream().anyMatch(FollowSession::isOpen)
                 || shared.stream().anyMatch(many -> many.output.isOpen());
     }
 
     public void tick(long nowNs) {
-        // Encoded events are for followers that ask in the same moment. Don't keep memory that others may need.
+        // The caches only help followers that are served at the same moment. Don't keep memory that others may need.
         encodings.clear();
         sieves.clear();
         ticks++;
@@ -328,8 +332,8 @@ public final class FollowRoutes {
     }
 
     /**
-     * Ends a follower, so that a new connection has a place. The follower can resume elsewhere or later. Any follower will do: most likely
-     * it belongs to a client that has many.
+     * Ends a follower, to make room for a new connection. The follower can resume elsewhere or later. Any follower will do: most likely it belongs to a client
+     * that has many.
      *
      * @return false if there is no follower
      */
@@ -346,14 +350,14 @@ public final class FollowRoutes {
         return any.isPresent();
     }
 
-    /** Tells every follower where to resume, and closes. */
+    /** Sends every follower its cursor to resume from, and closes. */
     public void stop() {
         stopping = true;
         followers.forEach(follower -> follower.end(STOPPING));
         shared.forEach(many -> many.end(STOPPING));
     }
 
-    /** Cuts off the WebSockets that are still there. */
+    /** Cuts off the WebSockets that are still open. */
     public void kill() {
         sockets().forEach(WebSocketOutput::kill);
         encodings.close();

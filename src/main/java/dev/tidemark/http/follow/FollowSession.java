@@ -30,13 +30,13 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One follower. Turns the calls of a subscription into messages, and sends heartbeats in silence. The same for WebSocket and event streams.
+ * One follower. Turns the calls of a subscription into messages, and sends heartbeats while nothing else is sent. Serves both WebSockets and event streams.
  * Used on the connection's event loop.
  */
 final class FollowSession implements SearchSubscriber, ClientMessages.Receiver {
     private static final long RETRY_MS_MIN = 500;
     private static final long RETRY_MS_MAX = 5_000;
-    /** Interval of heartbeats for a client that has closed its sending side. If nobody is there any more, the second heartbeat fails. */
+    /** Interval of heartbeats for a client that has closed its sending side. If the client is gone, the second heartbeat fails. */
     private static final long LEAVING_HEARTBEAT_MS = 100;
 
     final FollowOutput output;
@@ -44,18 +44,18 @@ final class FollowSession implements SearchSubscriber, ClientMessages.Receiver {
     boolean batch;
     /** Silence after which a heartbeat is sent. */
     long heartbeatMs;
-    /** False for a heartbeat without news, if the connection has heartbeats of its own. */
+    /** Decides if a due heartbeat is sent. A shared connection has its own heartbeats, so its sessions skip those without news. */
     Predicate<Subscription> wantsHeartbeat = running -> true;
 
     private final FollowFigures figures;
     private final Clock clock;
     private final ConnectionMemory memory;
-    /** True if events were held back because of the output for other clients. */
+    /** True if events were held back because the output memory of all connections is nearly full. */
     private boolean heldBack;
 
     private long lastWriteNs;
     private @Nullable Subscription subscription;
-    /** The result of the search for the first events, until the hello has told it. */
+    /** The result of the search for the first events, until the hello has reported it. */
     private @Nullable FoundTail searched;
 
     private boolean greeted;
@@ -69,7 +69,7 @@ final class FollowSession implements SearchSubscriber, ClientMessages.Receiver {
     @Nullable
     Runnable whenAbsent;
 
-    /** True if the client has named a position, as one does that connects again. */
+    /** True if the client has named a position, as a reconnecting client does. */
     boolean resumes;
 
     /** Runs once, at the end of the session. */
@@ -118,8 +118,7 @@ final class FollowSession implements SearchSubscriber, ClientMessages.Receiver {
         send("hello", json.ascii(",\"seam\":").seam(seam).ascii("}"), cursor);
         Finish last = seam.finish();
         if (resumes && last != null && last.isReached(cursor.position()) && !over) {
-            // A client that doesn't know the message "finished" would come again and again. Only a final error stops
-            // it.
+            // A client that doesn't know the message "finished" would reconnect forever. Only a final error stops it.
             Cursor end = tellFinish(last);
             output.fail(
                     ProblemJson.of(new Problem(
@@ -151,7 +150,7 @@ final class FollowSession implements SearchSubscriber, ClientMessages.Receiver {
         }
     }
 
-    /** Sends the message "finished", and gives its cursor. The session is then over, and the caller closes the output. */
+    /** Sends the message "finished", and returns its cursor. The session is then over, and the caller closes the output. */
     private Cursor tellFinish(Finish last) {
         Cursor cursor = new Cursor(generation, last.id());
         JsonOut json = new JsonOut(320).ascii("{\"type\":\"finished\",\"cursor\":\"" + cursor);
@@ -160,7 +159,7 @@ final class FollowSession implements SearchSubscriber, ClientMessages.Receiver {
         return cursor;
     }
 
-    /** Tells the client, at first and then in place of heartbeats, that its stream doesn't exist yet. */
+    /** Reports to the client that its stream doesn't exist yet: once at first, and then instead of heartbeats. */
     private void waiting() {
         if (lastWriteNs == 0 || (clock.monotonicNs() - lastWriteNs >= heartbeatMs * 1_000_000 && output.writable())) {
             send("waiting", new JsonOut(32).ascii("{\"type\":\"waiting\"}"), null);
@@ -258,7 +257,7 @@ final class FollowSession implements SearchSubscriber, ClientMessages.Receiver {
         wish(Subscription::drained);
     }
 
-    /** Passes a wish of the client on to the subscription, if there is one. */
+    /** Applies an action to the subscription, if there is one. */
     void wish(Consumer<Subscription> wish) {
         if (subscription != null) {
             wish.accept(subscription);
@@ -321,7 +320,7 @@ final class FollowSession implements SearchSubscriber, ClientMessages.Receiver {
         return !over || output.isOpen();
     }
 
-    /** Ends the session without a word. */
+    /** Ends the session without sending a message. */
     void finish(Closed reason) {
         if (!over) {
             figures.closed(reason);
@@ -344,7 +343,7 @@ final class FollowSession implements SearchSubscriber, ClientMessages.Receiver {
         }
     }
 
-    /** Ends the session, because the server shuts down or has no place for it any more. Tells the client where to resume. */
+    /** Ends the session, because the server shuts down or has no room for it any more. Sends the client its cursor to resume from. */
     void end(String why) {
         Problem comeAgain = new Problem(Kind.UNAVAILABLE, why + "; reconnect and resume with the cursor");
         if (greeted && subscription != null) {
@@ -355,7 +354,7 @@ final class FollowSession implements SearchSubscriber, ClientMessages.Receiver {
         }
     }
 
-    /** Adds a random pause to a problem that will pass, so that not all clients come back in the same moment. */
+    /** Adds a random retry delay to a transient problem, so that not all clients reconnect at the same moment. */
     static Throwable withHint(Throwable failure) {
         return failure instanceof Problem problem && problem.kind() == Kind.UNAVAILABLE
                 ? problem.with("retry_after_ms", ThreadLocalRandom.current().nextLong(RETRY_MS_MIN, RETRY_MS_MAX))

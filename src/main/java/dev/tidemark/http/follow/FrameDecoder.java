@@ -11,7 +11,7 @@ import java.util.List;
 import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
-/** Decodes WebSocket frames, but only while the client takes what is sent to it. */
+/** Decodes WebSocket frames, but only while the client reads what is sent to it. */
 public final class FrameDecoder extends WebSocket13FrameDecoder {
     private final Intake intake;
     private BooleanSupplier hasRoom = () -> false;

@@ -10,8 +10,8 @@ import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 
 /**
- * Makes calls to groups for the consumers of one event loop, and repeats those that fail for now, as during a take-over. Counts the calls
- * that haven't ended, so that a shutdown can wait for them.
+ * Makes calls to groups for the consumers of one event loop, and retries those that fail temporarily, as during a take-over. Counts the calls that haven't
+ * ended, so that a shutdown can wait for them.
  */
 final class GroupCalls {
     /** Time from a call's first failure until it is given up. */
@@ -25,7 +25,11 @@ final class GroupCalls {
         this.clock = clock;
     }
 
-    /** @param isWanted asked before each repetition */
+    /**
+     * Makes a call with retries.
+     *
+     * @param isWanted checked before each retry
+     */
     <T> Future<T> make(Supplier<Future<T>> call, BooleanSupplier isWanted) {
         Call<T> made = new Call<>(call, isWanted);
         open++;
@@ -33,18 +37,18 @@ final class GroupCalls {
         return made.result.future().onComplete(ended -> open--);
     }
 
-    /** Makes a call that the client repeats by itself. */
+    /** Makes a call without retries, because the client retries by itself. */
     <T> Future<T> once(Supplier<Future<T>> call) {
         open++;
         return Future.succeededFuture().compose(v -> call.get()).andThen(ended -> open--);
     }
 
-    /** Makes a call that gives events back. If that fails, they are due after {@code ack_wait}. */
+    /** Makes a call that releases events. If that fails, they are due after {@code ack_wait}. */
     <T> void giveBack(Supplier<Future<T>> call) {
         var unused = make(call, () -> true);
     }
 
-    /** Repeats the calls that have failed since the last time. */
+    /** Retries the calls that have failed since the last round. */
     void repeat() {
         List<Runnable> due = List.copyOf(repeats);
         repeats.clear();
@@ -78,7 +82,7 @@ final class GroupCalls {
 
         private void failed(Throwable failure) {
             long nowNs = clock.monotonicNs();
-            // A server that is only busy will get to the call.
+            // An overload doesn't count toward the time limit, because a busy server will get to the call.
             boolean busy = failure instanceof Problem refusal && refusal.kind() == Problem.Kind.OVERLOADED;
             failedNs = hasFailed && !busy ? failedNs : nowNs;
             hasFailed = true;

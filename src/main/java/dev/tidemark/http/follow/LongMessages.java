@@ -2,7 +2,7 @@ package dev.tidemark.http.follow;
 
 import io.netty.buffer.ByteBuf;
 
-/** Skips the messages of a client whose first frame is too long. Netty's decoder would give up the connection. See {@link WebSocketFrames}. */
+/** Skips each message of a client whose first frame is too long, because Netty's decoder would give up the connection. See {@link WebSocketFrames}. */
 final class LongMessages {
     private static final int CONTINUATION = 0;
     private static final int BINARY = 2;

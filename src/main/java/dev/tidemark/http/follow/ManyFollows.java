@@ -39,13 +39,13 @@ final class ManyFollows implements ClientMessages.Receiver {
     private static final int SUBSCRIPTION_BYTES = 2 << 10;
     /** Heap of a parsed filter, as a multiple of its text. */
     private static final long FILTER_FACTOR = 16;
-    /** Time for each look for an absent stream, and the most looks at once. */
+    /** Average time between two polls for absent streams. {@link #LOOKS_MAX} limits the polls of one tick. */
     private static final long LOOK_NS = 10_000_000;
 
     private static final int LOOKS_MAX = 100;
 
     final ConnectionOutput output;
-    /** Set before the first subscription. */
+    /** Time between heartbeats. Set before the first subscription. */
     long heartbeatMs;
 
     private final FollowRoutes routes;
@@ -54,7 +54,7 @@ final class ManyFollows implements ClientMessages.Receiver {
     private final Parking parking;
     private final ConnectionTurns turns;
 
-    /** Limits count for the first token. */
+    /** The client whose limits apply: that of the first token, even after a renewal. */
     private final String client;
 
     private final Map<StreamName, FollowSession> sessions = new LinkedHashMap<>();
@@ -274,7 +274,7 @@ final class ManyFollows implements ClientMessages.Receiver {
         }
     }
 
-    /** Ends the connection if its token isn't valid any more. */
+    /** Ends the connection if its token isn't valid any more. Returns false if the connection is over. */
     private boolean goesOn() {
         try {
             caller.mustBeKnown();
@@ -288,13 +288,13 @@ final class ManyFollows implements ClientMessages.Receiver {
         return isOver;
     }
 
-    /** Ends all subscriptions without a word. */
+    /** Ends all subscriptions without sending a message. */
     void finish(Closed reason) {
         isOver = true;
         List.copyOf(sessions.values()).forEach(session -> session.finish(reason));
     }
 
-    /** Ends the connection, and asks the client to come again. */
+    /** Ends the connection, and asks the client to reconnect. */
     void end(String why) {
         fail(new Problem(Problem.Kind.UNAVAILABLE, why + "; reconnect and resume with the cursors"));
     }

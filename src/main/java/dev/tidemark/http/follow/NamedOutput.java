@@ -16,7 +16,7 @@ final class NamedOutput implements FollowOutput {
     private final StreamName name;
     private final ConnectionOutput connection;
 
-    // The things that the client knows.
+    // The state that was last sent to the client.
     private String lastType = "";
     private @Nullable Cursor cursor;
     private boolean isLive = true;
@@ -34,7 +34,7 @@ final class NamedOutput implements FollowOutput {
         to.message(type, named, null);
     }
 
-    /** True if a heartbeat would tell the client something new. The caller then sends one. */
+    /** True if a heartbeat would have news for the client. The caller then sends one. */
     boolean hasNews(Subscription running) {
         boolean wasLive = isLive;
         isLive = running.liveLogReachable();

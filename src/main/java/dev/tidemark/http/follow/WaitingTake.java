@@ -15,7 +15,7 @@ import io.vertx.core.Promise;
 import io.vertx.core.internal.ContextInternal;
 import java.util.List;
 
-/** One take over HTTP, until its answer. It is withdrawn if its client leaves or loses its right. Used on the connection's event loop. */
+/** One take over HTTP, until its response. The take is withdrawn if its client disconnects or loses its right. Used on the connection's event loop. */
 final class WaitingTake {
     /** Most acknowledgements that a take keeps while it waits. */
     private static final int ACKS_KEPT_MAX = 256;
@@ -38,12 +38,13 @@ final class WaitingTake {
         this.take = take;
     }
 
-    /** @param whenOver runs once, before the answer */
+    /**
+     * @param whenOver runs once, before the response
+     */
     void start(Runnable whenOver) {
         exchange.onAbandoned(this::withdraw);
         if (take.waitMs() > 0) {
-            // A client that is killed looks like one that has only closed its sending side. Netty tells of that outside
-            // the context.
+            // A killed client looks like one that has only closed its sending side. Netty reports that outside the Vert.x context.
             ContextInternal context = ContextInternal.current();
             exchange.onInputEnd = () -> context.dispatch(this::withdraw);
         }
@@ -61,7 +62,7 @@ final class WaitingTake {
         }
     }
 
-    /** Many acknowledgements go ahead in a call of their own, because each node on the way keeps a call until its end. */
+    /** Sends the take. A long list of acknowledgements goes first in a call of its own, because each node on the way keeps a call in memory until its end. */
     private Future<Taken> call() {
         if (take.ack().size() <= ACKS_KEPT_MAX) {
             return groups.take(group, take);
@@ -105,7 +106,7 @@ final class WaitingTake {
         }
     }
 
-    /** Ends the wait. A client that is still there gets an answer without events. */
+    /** Ends the wait. A client that is still connected gets a response without events. */
     void withdraw() {
         if (!withdrawn) {
             withdrawn = true;

@@ -52,7 +52,7 @@ public final class WebSocketFrames {
         };
     }
 
-    /** Skips a head that {@link #writeTextHead} wrote, and returns the length of the payload behind it. */
+    /** Skips a head that {@link #writeTextHead} wrote, and returns the length of the payload after it. */
     static int readTextHead(ByteBuf in) {
         in.skipBytes(1);
         int length = in.readUnsignedByte();
@@ -73,8 +73,8 @@ public final class WebSocketFrames {
     }
 
     /**
-     * Turns text frames into messages of permessage-deflate (RFC 7692). Each message is compressed for itself and doesn't refer to earlier
-     * ones. So all clients can get the same bytes, whatever they got before.
+     * Turns text frames into messages of permessage-deflate (RFC 7692). Each message is compressed by itself and doesn't refer to earlier ones. So all clients
+     * can get the same bytes, whatever they got before.
      *
      * @param frames final text frames; released here
      */

@@ -30,16 +30,15 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The WebSocket of a follower or a consumer. Text frames are encoded by us and go to the channel as bytes, so that one write carries the frames of many
- * events, and followers share them. Vert.x does everything else: handshake, decoding, pings, close.
+ * The WebSocket of a follower or a consumer. Text frames are encoded by us and go to the channel as bytes, so that one write carries the frames of many events,
+ * and followers share them. Vert.x does everything else: handshake, decoding, pings, close.
  *
- * <p>Bytes that the client hasn't taken wait in the channel. Above the configured bound {@link #writable} turns false. A peer that doesn't
- * answer a ping in time is cut off. But a client that takes events slowly may be far from reading the ping. Then {@link TcpLiveness} alone
- * decides whether the client is there.
+ * <p>Bytes that the client hasn't read wait in the channel. Above the configured bound {@link #writable} turns false. A peer that doesn't respond to a ping in
+ * time is cut off. But a client that reads events slowly may be far from reading the ping. Then {@link TcpLiveness} alone decides whether the client is alive.
  */
 final class WebSocketOutput implements ConnectionOutput {
     private static final int REASON_BYTES_MAX = 123;
-    /** Unsent responses above which the messages on a shared socket aren't read. */
+    /** Bytes of unsent responses above which a shared socket stops reading messages. */
     private static final int RESPONSE_BYTES_MAX = 256 << 10;
 
     /** Size of the operating system's send buffer. Small, so that a slow client's bytes wait here, and not in front of every ping. */
@@ -57,14 +56,14 @@ final class WebSocketOutput implements ConnectionOutput {
     /** Bytes that waited after the last events of a shared socket. */
     private long eventBytes;
 
-    /** Time since when a client that must close has taken nothing. */
+    /** While closing: the time since which the client has read nothing. */
     private long stillSinceNs;
-    /** Bytes that waited for that client then. */
+    /** Bytes that waited for the client at {@link #stillSinceNs}. */
     private long stillWaiting;
 
     private long pingedNs;
     private boolean pongDue;
-    /** True if bytes have waited since the client last answered a ping. The next ping may then wait behind many events. */
+    /** True if output has had to wait since the client's last pong. The next ping may then be queued after many events. */
     private boolean slow;
 
     WebSocketOutput(ServerWebSocket socket, EncodingCache encodings, HttpOptions options, Clock clock) {
@@ -92,7 +91,7 @@ final class WebSocketOutput implements ConnectionOutput {
         }
     }
 
-    /** Hands the client's messages on, whole and in valid UTF-8. */
+    /** Passes the client's messages to {@code messages}, whole and in valid UTF-8. */
     void listen(ClientMessages messages) {
         int bytesMax = HttpOptions.CLIENT_MESSAGE_BYTES_MAX;
         channel.pipeline().addBefore(channel.name(), "joining", new WebSocketFrameAggregator(bytesMax));
@@ -100,7 +99,7 @@ final class WebSocketOutput implements ConnectionOutput {
         channel.pipeline().addBefore(channel.name(), "tidemark", messages);
     }
 
-    /** Prepares for many streams. Their writes share flushes, and the client is heard also while the buffer is full. */
+    /** Prepares the socket for many streams. Their writes share flushes, and the client's messages are read even while the buffer is full. */
     void share() {
         channel.pipeline().addBefore(channel.name(), "flushes", new FlushConsolidationHandler(256, true));
         channel.pipeline()
@@ -166,7 +165,7 @@ final class WebSocketOutput implements ConnectionOutput {
         return intake.admitsResponse(bytes);
     }
 
-    /** Bytes that the client hasn't taken yet, not counting those that the operating system holds. */
+    /** Bytes that the client hasn't read yet, not counting those that the operating system holds. */
     long waitingBytes() {
         return intake.waitingBytes();
     }
@@ -194,7 +193,7 @@ final class WebSocketOutput implements ConnectionOutput {
         message("error", ProblemJson.of(Problem.badRequest(detail)).message(null), null);
     }
 
-    /** Sends a close frame. The client has time to take what waits before the frame, and is cut off if it doesn't close then. */
+    /** Sends a close frame. The client has time to read what is queued before the frame, and is cut off if it doesn't close then. */
     void close(short code, String reason) {
         if (closing) {
             return;

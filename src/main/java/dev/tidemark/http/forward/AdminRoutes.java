@@ -18,8 +18,8 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * {@code GET /v1/cluster}, and {@code PUT} and {@code DELETE} of {@code /v1/cluster/nodes/{node}/drain}. On the port for nodes, these are
- * about this node alone. Belongs to the edge's event loop.
+ * {@code GET /v1/cluster}, and {@code PUT} and {@code DELETE} of {@code /v1/cluster/nodes/{node}/drain}. On the port for nodes, these routes are about this
+ * node alone. Belongs to the edge's event loop.
  */
 public final class AdminRoutes {
     public static final String STATUS = "/v1/cluster";
@@ -42,13 +42,13 @@ public final class AdminRoutes {
         this.forNodes = forNodes;
     }
 
-    /** The response of a single server. */
+    /** Responds to these routes on a single server, which has no cluster. */
     public static void refuse(Exchange exchange) {
         exchange.caller().must(Right.ADMIN);
         throw Problem.notFound("this is a single server; a node of a cluster has the setting cluster.name");
     }
 
-    /** Returns false for a request of another route. */
+    /** Handles a request for one of these routes. Returns false for any other request. */
     boolean takes(Exchange exchange) {
         String path = exchange.target.path();
         if (!path.startsWith(STATUS)) {

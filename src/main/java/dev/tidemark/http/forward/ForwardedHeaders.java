@@ -10,9 +10,9 @@ import java.security.MessageDigest;
 import java.util.List;
 import java.util.stream.Stream;
 
-/** The headers of forwarded requests and their answers. */
+/** The headers of forwarded requests and their responses. */
 final class ForwardedHeaders {
-    /** Address for clients of the node that has the stream. */
+    /** The header with the client address of the node that has the stream. */
     static final CharSequence OWNER = HttpHeaders.createOptimized("tidemark-owner");
 
     private static final CharSequence SECRET = HttpHeaders.createOptimized("tidemark-secret");
@@ -23,7 +23,10 @@ final class ForwardedHeaders {
     private static final List<CharSequence> OF_CONNECTION =
             names("connection", "keep-alive", "transfer-encoding", "te", "trailer");
 
-    /** Headers of a request that the first node has dealt with. To Netty, the keys of an old WebSocket draft announce a body. */
+    /**
+     * Request headers that the first node has handled, and doesn't forward. The keys of an old WebSocket draft are among them, because Netty would expect a
+     * body after these.
+     */
     private static final List<CharSequence> DONE = names(
             "origin",
             "sec-fetch-site",
@@ -51,7 +54,7 @@ final class ForwardedHeaders {
         OF_CONNECTION.forEach(to::remove);
         List<String> vary = to.getAll(HttpHeaders.VARY);
         if (vary.size() > 1) {
-            // Both nodes have named a header. A single server names both in one line.
+            // Both nodes have set Vary. Join the values in one line, as a single server does.
             to.set(HttpHeaders.VARY, String.join(", ", vary));
         }
     }
@@ -61,7 +64,7 @@ final class ForwardedHeaders {
         copy(exchange.request.headers(), to);
         DONE.forEach(to::remove);
         if (exchange.request.version() == HttpVersion.HTTP_1_0) {
-            // Such a client tells a whole answer only by its length, which a compressed one lacks.
+            // Such a client recognizes a complete response only by its length, which a compressed one lacks.
             to.remove(HttpHeaders.ACCEPT_ENCODING);
         }
         to.set(HttpHeaders.HOST, "localhost").set(SECRET, secret).set(CLIENT, exchange.peer.identity());
@@ -72,7 +75,7 @@ final class ForwardedHeaders {
         to.set(HttpHeaders.HOST, "localhost").set(SECRET, secret).set(CLIENT, "node#0");
     }
 
-    /** Takes a request of another node as one of that node's client. Refuses all that don't come from a node of this cluster. */
+    /** Accepts a forwarded request on behalf of the other node's client. Refuses any request that doesn't come from a node of this cluster. */
     void accept(Exchange exchange) {
         String shown = exchange.request.getHeader(SECRET);
         String client = exchange.request.getHeader(CLIENT);

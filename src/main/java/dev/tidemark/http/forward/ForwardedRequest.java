@@ -23,23 +23,23 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A request on its way to the owner of its shard, and the answer on its way back. The request is sent again only if it is a read, or if
- * nothing of it was done for certain. That ends when its client has gone or its time is up.
+ * A request that is forwarded to the owner of its shard, and the response on its way back. The request is retried only if it is a read, or if it certainly had
+ * no effect. Retries end when the client has disconnected or the time is up.
  */
 final class ForwardedRequest {
-    /** Status with which a node tells that it doesn't have the shard, and has done nothing. */
+    /** Status with which a node reports that it doesn't have the shard, and has done nothing. */
     static final int MISDIRECTED = 421;
 
-    /** Pause before the next look for an owner. */
+    /** Pause before the next attempt to find an owner. */
     private static final long LOOK_MS = 10;
 
-    /** Heap that a connection to a node takes at most while its client is behind: Vert.x reads 16 pieces ahead. */
+    /** Heap that a connection to a node takes at most while its client reads too slowly: Vert.x reads 16 pieces ahead. */
     private static final int READ_AHEAD_BYTES = 16 * NodeConnections.PIECE_BYTES;
 
-    /** Time for a client to take the last frames of a WebSocket that the owner has closed. */
+    /** Time for a client to read the last frames of a WebSocket that the owner has closed. */
     private static final long LAST_FRAMES_MS = 5_000;
 
-    /** Close code that tells a client to reconnect with its cursor. */
+    /** Close code that asks a client to reconnect with its cursor. */
     private static final short COME_AGAIN = ProblemJson.closeCode(Problem.Kind.UNAVAILABLE);
 
     private final Exchange exchange;
@@ -54,20 +54,20 @@ final class ForwardedRequest {
     private final Lease readAhead;
     private Buffer body;
 
-    /** The way of the last attempt. */
+    /** The route of the last attempt. */
     private Routing.Way way;
 
     /** The request that is under way to another node; null if there is none. */
     private @Nullable HttpClientRequest sent;
 
-    /** True once this node answers the request itself. */
+    /** True once this node responds to the request itself. */
     private boolean withdrawn;
 
-    /** Asks the owner to end a subscription behind its last whole message. Null before the subscription begins, and once that was asked. */
+    /** Asks the owner to end a subscription after its last whole message. Null before the subscription begins, and once that was asked. */
     private @Nullable Runnable askForEnd;
 
     /**
-     * @param followers has this request for as long as it is a subscription under way
+     * @param followers contains this request while it is a running subscription
      * @param holdMs time for which the request may wait for an owner
      */
     ForwardedRequest(
@@ -104,14 +104,14 @@ final class ForwardedRequest {
                         && Accept.of(exchange.request.getHeader(HttpHeaders.ACCEPT)) == Accept.EVENT_STREAM);
     }
 
-    /** The answer if nobody knows what became of a request. */
+    /** The error for a request whose outcome is unknown. */
     static Problem brokenOff(int shard) {
         return Problem.unavailable(
                 Problem.Stored.UNKNOWN,
                 "the owner of shard " + shard + " broke off; it may have done what was asked, or not");
     }
 
-    // ---- the way there
+    // ---- the request
 
     void forward() {
         String url = nodes.shards.url(way.shard());
@@ -134,7 +134,10 @@ final class ForwardedRequest {
         }
     }
 
-    /** Decides after the pause, because the client may go meanwhile, and this process may stand still for much longer. */
+    /**
+     * Forwards after a pause. The deadline is checked after the pause, because the client may disconnect meanwhile, and this process may be paused for much
+     * longer.
+     */
     void forwardLater() {
         nodes.vertx.setTimer(LOOK_MS, id -> {
             if (withdrawn) {
@@ -178,7 +181,7 @@ final class ForwardedRequest {
         (upgrades ? onward.connect() : onward.send(body)).onComplete(this::answer, this::broken);
     }
 
-    /** Deals with a connection that broke before an answer came. */
+    /** Handles a connection that broke before a response came. */
     private void broken(Throwable failure) {
         if (exchange.onlyReads()) {
             forwardLater();
@@ -187,7 +190,7 @@ final class ForwardedRequest {
         }
     }
 
-    /** Takes a read back, so that this node can answer it. False if it is too late for that. */
+    /** Withdraws a read, so that this node can respond itself. Returns false if it is too late for that. */
     boolean withdraw() {
         if (isTooLate()) {
             return false;
@@ -223,7 +226,7 @@ final class ForwardedRequest {
         }
     }
 
-    /** Ends a subscription in order. May be called again and again. */
+    /** Ends a subscription in order. May be called more than once. */
     void end() {
         Runnable ask = askForEnd;
         askForEnd = null;
@@ -238,7 +241,7 @@ final class ForwardedRequest {
         exchange.peer.abort();
     }
 
-    // ---- the way back
+    // ---- the response
 
     private void answer(HttpClientResponse answer) {
         answer.exceptionHandler(NodeConnections::broke);
@@ -282,7 +285,7 @@ final class ForwardedRequest {
         }
     }
 
-    /** True if the client has gone, or if the shard that left this node has answered after all. */
+    /** True if another node's response isn't needed any more: the request was withdrawn, the client has disconnected, or a response has begun already. */
     private boolean isTooLate() {
         return withdrawn || exchange.answered() || response.headWritten();
     }
@@ -352,13 +355,13 @@ final class ForwardedRequest {
                         failure -> cut());
     }
 
-    /** Only the owner knows where its frames end. So it gets a close frame in the client's name, and its echo tells the client. */
+    /** Ends a tunnel in order. Only the owner knows where its frames end, so it gets a close frame in the client's name, and its echo reaches the client. */
     private static void closeAsClient(NetSocket client, NetSocket owner) {
         client.handler(dropped -> {});
         owner.write(Buffer.buffer(WebSocketFrames.closeOfClient(COME_AGAIN)));
     }
 
-    /** Passes on what comes, as fast as it is taken. The bytes that wait meanwhile count as the client's. */
+    /** Copies bytes as fast as the receiver reads them. Bytes that wait meanwhile count as the client's memory. */
     private void relay(ReadStream<Buffer> from, WriteStream<Buffer> to, Consumer<Buffer> write) {
         from.handler(piece -> {
             if (!exchange.peer.channel.isActive()) {

@@ -23,12 +23,13 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Stands before the routes of a node's edge. Subscriptions, requests about groups and those for the node's own shards pass, and all others are forwarded to their owners. The first
- * node checks {@code Host}, {@code Origin} and the login, and the owner checks everything else. A request is never forwarded in a chain: a node that
- * doesn't have the shard says so, and the first node tries again. Belongs to the edge's event loop.
+ * Decides which node handles a request, before the routes of a node's edge see it. Subscriptions, requests about groups, and requests for the node's own shards
+ * are handled here. All others are forwarded to their owners. The first node checks {@code Host}, {@code Origin} and the login, and the owner checks everything
+ * else. A request is never forwarded in a chain: a node that doesn't have the shard reports that, and the first node tries again. Belongs to the edge's event
+ * loop.
  */
 public final class Front {
-    /** Time in which a shard that has left may still finish its answers. */
+    /** Time in which a shard that has left may still finish its responses. */
     private static final long LEFT_NS = 1_000_000_000;
 
     /** Time after which the shard of a forwarded tail counts as silent. */
@@ -42,9 +43,9 @@ public final class Front {
      *
      * @param secret {@code cluster.secret}
      * @param holdMs time for which a request waits while nobody serves its shard
-     * @param ownUrl address of this node for clients
+     * @param ownUrl this node's address for clients
      * @param forNodes true if this edge listens for other nodes, and not for clients
-     * @param calls answers the links of other nodes; null if there are none
+     * @param calls serves the links of other nodes; null if there are none
      * @param admin null if the routes of the cluster are refused
      */
     public record Options(
@@ -80,7 +81,7 @@ public final class Front {
 
     /**
      * @param spreads null if no stream is spread
-     * @param routes answers a request on this node
+     * @param routes handles a request on this node
      */
     public Front(
             Vertx vertx,
@@ -102,7 +103,7 @@ public final class Front {
         bodyBytesMax = http.limits().bodyBytesMax();
     }
 
-    /** Takes a request that this node can't answer alone. Returns false for those that the routes should have. */
+    /** Handles a request that this node's routes can't serve alone. Returns false for requests that the routes should get. */
     public boolean takes(Exchange exchange) {
         if (options.forNodes()) {
             headers.accept(exchange);
@@ -117,7 +118,7 @@ public final class Front {
             return takesList(exchange);
         }
         StreamName stream = streamOrNull(exchange);
-        // The routes of any node can refuse a stranger, who so costs no connection to another node.
+        // Any node can refuse an unknown caller, so that costs no connection to another node.
         if (stream == null || !exchange.caller().isKnown() || exchange.target.isAboutGroups()) {
             return false;
         }
@@ -162,7 +163,7 @@ public final class Front {
                 && (shards.isHere(shard) || (!options.forNodes() && shards.takesCalls(shard)));
     }
 
-    /** The stream that a request is about. Any node can answer the other requests, and refuse bad ones. */
+    /** Returns the stream that a request is about; null for other requests and for bad ones, which any node can handle. */
     private static @Nullable StreamName streamOrNull(Exchange exchange) {
         try {
             return exchange.request.method().equals(HttpMethod.OPTIONS) ? null : exchange.target.stream();
@@ -199,14 +200,14 @@ public final class Front {
             exchange.detour = new SlowTail(exchange, stream, request);
         }
         if (!exchange.onlyReads() && standstill.hasJustEnded()) {
-            // An old change would undo newer ones. The pause shows whether its client has gone.
+            // After a process pause, this write may be old and would undo newer ones. A short wait shows if its client has gone.
             request.forwardLater();
         } else {
             request.forward();
         }
     }
 
-    /** A forwarded tail. If its shard is silent, the stream may still be a spread one, whose other members can answer. */
+    /** A forwarded tail. If its shard is silent, the stream may still be a spread one, whose other members can respond. */
     private final class SlowTail implements Exchange.Detour {
         private final Exchange exchange;
         private final StreamName stream;
@@ -238,14 +239,14 @@ public final class Front {
         }
     }
 
-    /** A request for a shard of this node. The shard may leave before the request is answered. */
+    /** A request for a shard of this node. The shard may leave before the request has its response. */
     private final class OwnRequest implements Exchange.Detour {
         private final Exchange exchange;
         private final StreamName stream;
         private final Routing.Way way;
         private final int shard;
 
-        /** Time at which the shard was first missed; 0 if it is still here. */
+        /** Time at which the shard was first found to have left this node; 0 while it is here. */
         private long leftNs;
 
         OwnRequest(Exchange exchange, StreamName stream, Routing.Way way) {
@@ -271,7 +272,7 @@ public final class Front {
         @Override
         public void tick(long nowNs) {
             if (leftNs == 0) {
-                // No shard has seen a request whose body still comes.
+                // No shard has seen a request whose body is still arriving.
                 leftNs = shards.isHere(shard) || exchange.body.isUnderWay() ? 0 : nowNs | 1;
             } else if (exchange.target.isDurable() && exchange.isAnswering() && exchange.onInputEnd != null) {
                 // The protocol's clients reconnect after a response that has ended, and give up after one that broke.
@@ -294,7 +295,7 @@ public final class Front {
         return !followers.isEmpty();
     }
 
-    /** Ends a forwarded subscription, so that a new connection has a place. False if there is none. */
+    /** Ends a forwarded subscription, to make room for a new connection. False if there is none. */
     public boolean makesRoom() {
         Optional<ForwardedRequest> oldest = followers.stream().findFirst();
         oldest.ifPresent(ForwardedRequest::cut);
@@ -306,7 +307,7 @@ public final class Front {
         List.copyOf(followers).forEach(ForwardedRequest::end);
     }
 
-    /** Cuts the forwarded subscriptions that are still there, and the links of other nodes. */
+    /** Cuts the forwarded subscriptions that are still open, and the links of other nodes. */
     public void kill() {
         links.kill();
         List.copyOf(followers).forEach(ForwardedRequest::cut);

@@ -18,7 +18,7 @@ import java.net.ConnectException;
 public final class LinkDialer implements Dialer {
     private static final int CONNECT_MS = 1_000;
 
-    /** Longest wait for the answer. The link gives up sooner if the node is dead. */
+    /** Longest wait for the response. The link gives up sooner if the node is dead. */
     private static final long ANSWER_MS = 60_000;
 
     private final HttpClient client;

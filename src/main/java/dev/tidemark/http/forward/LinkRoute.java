@@ -19,7 +19,7 @@ final class LinkRoute {
 
     private final @Nullable LinkedShards shards;
 
-    /** One for each open link, which ends when this completes. */
+    /** One promise for each open link. Completing it ends the link. */
     private final Set<Promise<Void>> stops = new HashSet<>();
 
     /** @param shards null if the node takes no calls */
@@ -27,7 +27,7 @@ final class LinkRoute {
         this.shards = shards;
     }
 
-    /** Takes a request for a link, whose secret has been checked. Returns false for all other requests. */
+    /** Handles a request for a link, whose secret has been checked. Returns false for all other requests. */
     boolean takes(Exchange exchange) {
         LinkedShards calls = shards;
         if (calls == null || !exchange.target.path().equals(PATH)) {
@@ -41,7 +41,7 @@ final class LinkRoute {
                 .setStatusCode(101)
                 .putHeader(HttpHeaders.CONNECTION, HttpHeaders.UPGRADE)
                 .putHeader(HttpHeaders.UPGRADE, PROTOCOL);
-        // A node sends no call before it has the answer.
+        // A node sends no call before it has the response.
         exchange.toTunnel(early -> {})
                 .onComplete(socket -> serve(calls, exchange, socket), failure -> exchange.peer.abort());
         return true;

@@ -29,12 +29,12 @@ import org.slf4j.LoggerFactory;
 final class NodeConnections {
     private static final Logger LOG = LoggerFactory.getLogger(NodeConnections.class);
 
-    /** Largest piece of an answer that is passed on at once. */
+    /** Largest piece of a response that is passed on at once. */
     static final int PIECE_BYTES = 32 << 10;
 
     private static final int CONNECT_MS = 1_000;
 
-    /** More than are ever open to one node. The pool takes some bytes for each, open or not. */
+    /** Size of a pool: more connections than are ever open to one node. The pool takes some bytes for each, open or not. */
     private static final int CONNECTIONS_MAX = 65_536;
 
     final Vertx vertx;
@@ -45,7 +45,7 @@ final class NodeConnections {
     /** Client for requests that can't be repeated. They share no connection with a read, which is closed when its client leaves. */
     private final HttpClient writes;
 
-    /** Client for answers that never end. A pool looks through all its connections for a free one, so these would slow down the others. */
+    /** Client for responses that never end. A pool searches all its connections for a free one, so these connections would slow down the other requests. */
     private final HttpClient followers;
 
     private final Map<String, Way> ways = new HashMap<>();
@@ -62,7 +62,7 @@ final class NodeConnections {
         HttpClientOptions options = new HttpClientOptions()
                 .setConnectTimeout(CONNECT_MS)
                 .setMaxChunkSize(PIECE_BYTES)
-                // Half of the nodes' time, so that no request meets a connection that is just being closed.
+                // Half of the nodes' idle timeout, so that no request gets a connection that is just being closed.
                 .setKeepAliveTimeout((int) Math.max(1, idleMs / 2_000));
         trust.apply(options);
         PoolOptions pool = new PoolOptions().setHttp1MaxSize(CONNECTIONS_MAX);
@@ -85,7 +85,7 @@ final class NodeConnections {
                 return;
             }
             note(way, onward.connection());
-            // A response that ended while its client was behind may have left the pooled connection paused.
+            // A response that ended while its client was reading slowly may have left the pooled connection paused.
             ((VertxConnection) onward.connection()).doResume();
             onward.setMethod(exchange.request.method())
                     .setURI(exchange.target.inAscii())
@@ -102,7 +102,7 @@ final class NodeConnections {
         }
     }
 
-    /** Closes the sending side of a connection. The answer still comes. */
+    /** Closes the sending side of a connection. The response still comes. */
     static void endOutput(HttpConnection connection) {
         var unused = ((DuplexChannel) ((ConnectionBase) connection).channel()).shutdownOutput();
     }
@@ -111,14 +111,14 @@ final class NodeConnections {
         LOG.debug("a connection to another node broke", failure);
     }
 
-    /** Cuts the connections to dead nodes. Such a node may only be paused, and then nobody gets an answer from there. */
+    /** Cuts the connections to dead nodes. Such a node may only be paused, and requests would then wait for it forever. */
     void leaveTheDead() {
         ways.forEach((url, way) -> {
             if (!way.open.isEmpty() && shards.isDead(url)) {
                 for (Channel channel : List.copyOf(way.open)) {
-                    // The kernel would go on sending, and an append would arrive long after its client has moved on.
+                    // Without this, the kernel would keep sending, and an append could arrive long after its client has moved on.
                     channel.config().setOption(ChannelOption.SO_LINGER, 0);
-                    // Vert.x would first wait until the node has taken everything.
+                    // Close below Vert.x, which would first wait until the node has read everything.
                     var unused = channel.pipeline().firstContext().close();
                 }
             }

@@ -20,14 +20,14 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Chooses the shard for a request about a stream. That is the stream's own shard, unless the request is for a member of a spread stream. A
- * node only guesses whether a stream elsewhere is spread. The shard checks the guess against its record, and corrects it in its answer.
+ * Chooses the shard for a request about a stream. That is the stream's own shard, unless the request is for a member of a spread stream. A node only guesses
+ * whether a stream elsewhere is spread. The shard checks the guess against its record, and corrects it in its response.
  */
 final class Routing {
-    /** In a forwarded append: the member that was chosen, and among how many, as {@code 2/12}. In the answer: the member. */
+    /** In a forwarded append: the member that was chosen, and among how many, as {@code 2/12}. In the response: the member. */
     static final String MEMBER = "tidemark-member";
 
-    /** In an answer to a node: {@link Spread#text} of the stream, or anything else if the node should forget what it knows. */
+    /** In a response to a node: {@link Spread#text} of the stream, or any other text if the node should forget what it knows about the stream. */
     private static final String SPREAD = "tidemark-spread";
 
     private static final Pattern CHOICE = Pattern.compile("(\\d{1,2})/(\\d{1,2})");
@@ -36,11 +36,11 @@ final class Routing {
     private final @Nullable SpreadMap spreads;
 
     /**
-     * The way of a request.
+     * The route of a request.
      *
      * @param member the member that was chosen for an append, out of {@code members}; negative if none was
      * @param merged true for a read that any node can put together from the members
-     * @param mustBeWhole true for an append that takes the stream for a whole one
+     * @param mustBeWhole true for an append that assumes that the stream isn't spread
      */
     record Way(int shard, int member, int members, boolean merged, boolean mustBeWhole) {}
 
@@ -50,14 +50,14 @@ final class Routing {
         this.spreads = spreads;
     }
 
-    /** The way of a client's request, by what this node knows now. */
+    /** Chooses the route of a client's request, by what this node knows now. */
     Way of(Exchange exchange, StreamName name) {
         Spread spread = spreads == null ? null : spreads.known(name);
         Way way = plain(exchange, name, spread != null);
         return spread != null && way.mustBeWhole ? toMember(name, memberFor(exchange, spread), spread.members()) : way;
     }
 
-    /** The way that another node has chosen for a request. */
+    /** The route that another node has chosen for a request. */
     Way chosen(Exchange exchange, StreamName name) {
         String choice = exchange.request.getHeader(MEMBER);
         Matcher parts = choice == null ? null : CHOICE.matcher(choice);
@@ -96,7 +96,7 @@ final class Routing {
         }
     }
 
-    /** True if the way ends on this node, and the shard's record agrees with it. */
+    /** True if the route ends on this node, and the shard's record agrees with it. */
     boolean endsHere(StreamName name, Way way) {
         if (!shards.isHere(way.shard)) {
             return false;
@@ -112,7 +112,7 @@ final class Routing {
                         && Objects.requireNonNull(member.membership()).isLive();
     }
 
-    /** Tells the node that has sent a request what the shard knows. */
+    /** Adds a header that corrects the sending node's guess about the stream. */
     void correct(Exchange exchange, StreamName name, Way way, boolean accepted) {
         if (spreads == null || !shards.isHere(way.shard)) {
             return;
@@ -126,7 +126,7 @@ final class Routing {
         }
     }
 
-    /** Writes the way into a request for another node. */
+    /** Writes the route into a request for another node. */
     static void write(Way way, MultiMap to) {
         if (way.member >= 0) {
             to.set(MEMBER, way.member + "/" + way.members);
@@ -135,7 +135,7 @@ final class Routing {
         }
     }
 
-    /** Takes a correction out of another node's answer. */
+    /** Applies a correction from another node's response, and removes its header. */
     void learn(StreamName name, MultiMap answer) {
         String told = spreads == null ? null : answer.get(SPREAD);
         if (spreads != null && told != null) {
@@ -145,7 +145,7 @@ final class Routing {
         }
     }
 
-    /** Finds out without the stream's own shard whether the stream is spread. */
+    /** Finds out if the stream is spread, without asking the stream's own shard. */
     Future<Boolean> search(StreamName name) {
         SpreadMap map = spreads;
         return map == null ? Future.succeededFuture(false) : map.search(name).map(ended -> map.known(name) != null);

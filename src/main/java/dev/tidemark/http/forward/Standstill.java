@@ -3,19 +3,19 @@ package dev.tidemark.http.forward;
 import dev.tidemark.runtime.Clock;
 import io.vertx.core.Vertx;
 
-/** Notices that an event loop has stood still. The requests that it reads next may be old, and their clients may have gone elsewhere. */
+/** Detects that an event loop was paused. The requests that the loop reads next may be old, and their clients may have retried elsewhere. */
 final class Standstill {
 
     private static final long LOOK_MS = 500;
 
-    /** A longer time between two looks is a standstill. The old requests are read within the same time afterwards. */
+    /** A longer time between two checks counts as a pause. The old requests are read within the same time afterwards. */
     private static final long LONG_NS = 2_000_000_000L;
 
     private final Clock clock;
     private long lookedNs;
     private long endedNs;
 
-    /** On the event loop to be watched. */
+    /** Starts watching the calling event loop. */
     Standstill(Vertx vertx, Clock clock) {
         this.clock = clock;
         lookedNs = clock.monotonicNs();

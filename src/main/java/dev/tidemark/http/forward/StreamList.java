@@ -18,7 +18,7 @@ import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
-/** A page of the list of streams or of their groups, put together from the pages of all nodes. Names the shards that no node has answered for. */
+/** A page of the list of streams or of their groups, put together from the pages of all nodes. Names the shards that no node has responded for. */
 final class StreamList {
     /** Header in which a node names the shards of its page. */
     private static final String SHARDS = "tidemark-shards";
@@ -31,7 +31,7 @@ final class StreamList {
     /** Time after which a {@link FlatListWalk} sends no more requests. */
     private static final long WALK_NS = 1_000_000_000;
 
-    /** Time in which all are asked again if a shard is missing, because it may be on its way to another node. */
+    /** Time for which all nodes are asked again if a shard is missing, because the shard may be moving to another node. */
     private static final long MOVE_NS = 1_000_000_000;
 
     private static final long AGAIN_MS = 200;
@@ -61,7 +61,7 @@ final class StreamList {
         return path.equals(STREAMS) || path.equals(GROUPS);
     }
 
-    /** Tells the node that asks which shards this node's page is about: those that were here both before and after it was made. */
+    /** Names, in a header for the requesting node, the shards that this node's page covers: those that were here both before and after the page was built. */
     static void nameOwnShards(Exchange exchange, ShardMap shards) {
         exchange.pageWithinMs = ANSWER_MS / 2;
         List<Integer> before = IntStream.range(0, shards.shards())
@@ -87,7 +87,10 @@ final class StreamList {
                         .toList()));
     }
 
-    /** The query is valid, so a node that refuses it is an older one. Such a node can't list groups, and its shards count as missing then. */
+    /**
+     * Requests one node's page. The query is valid, so a node that refuses it is an older one. Such a node can't list groups, and its shards then count as
+     * missing.
+     */
     private Future<NodePage> ask(String url) {
         return send(url, exchange.target.inAscii())
                 .compose(answer ->

@@ -11,7 +11,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The connection of a link, after it has left HTTP.
+ * The connection of a link, after the upgrade from HTTP.
  *
  * @param channel lies below the socket, and can be closed without waiting for the other node
  */
@@ -56,14 +56,14 @@ record TcpLink(NetSocket socket, Channel channel) implements LinkSocket {
         socket.resume();
     }
 
-    /** Vert.x would first wait until the other node has taken everything. */
+    /** Closes the channel at once, because Vert.x would first wait until the other node has read everything. */
     @Override
     public void cut() {
         if (!channel.isOpen()) {
             return;
         }
         try {
-            // The kernel would go on sending, and a call would arrive long after it was repeated elsewhere.
+            // Without this, the kernel would keep sending, and a call could arrive long after it was retried elsewhere.
             channel.config().setOption(ChannelOption.SO_LINGER, 0);
         } catch (ChannelException alreadyClosed) {
             LOG.debug("a link was closed already", alreadyClosed);

@@ -8,8 +8,8 @@ import java.util.Deque;
 import java.util.function.Consumer;
 
 /**
- * Passes an event stream of the Durable Streams protocol on in whole steps: data goes only with the control event that names its offset. So
- * the response can end in order whenever the owner breaks off, and its client reconnects. A step for which there is no room passes as it comes.
+ * Forwards an event stream of the Durable Streams protocol in whole steps. A step is a data event together with the control event that names its offset. So the
+ * response can end in order whenever the owner breaks off, and its client reconnects. A step that doesn't fit into memory is forwarded as it arrives.
  */
 final class WholeEvents {
     private static final byte[] DATA = "event: data".getBytes(StandardCharsets.US_ASCII);
@@ -28,7 +28,7 @@ final class WholeEvents {
         this.room = room;
     }
 
-    /** Takes the owner's next bytes, and hands on those that the client may get. */
+    /** Receives the owner's next bytes, and passes on those that the client may get. */
     void add(Buffer piece, Consumer<Buffer> client) {
         int whole = endOfLastStep(piece);
         if (whole > 0) {
@@ -73,7 +73,7 @@ final class WholeEvents {
         return end;
     }
 
-    /** True if the client has no part of a step. */
+    /** True if the client hasn't received an incomplete step. */
     boolean mayEnd() {
         return !passedAPart;
     }

@@ -19,8 +19,8 @@ import java.util.concurrent.TimeoutException;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One request for the groups of all streams. A page has whole streams. It looks at one stream at a time, and ends early if that takes long. Belongs to
- * the connection's event loop.
+ * One request for the groups of all streams. A page has all groups of each of its streams. The request reads one stream at a time, and ends the page early if
+ * that takes long. Belongs to the connection's event loop.
  */
 public final class AllGroups {
     private static final int LIMIT_DEFAULT = 100;
@@ -89,7 +89,7 @@ public final class AllGroups {
                 || clock.monotonicNs() - beganNs >= PAGE_NS;
     }
 
-    /** A stream that was deleted meanwhile is left out. */
+    /** Adds one stream's groups to the page. A stream that was deleted meanwhile is left out. */
     private void take(StreamName stream, AsyncResult<List<GroupInfo>> result) {
         Throwable failure = result.cause();
         if (result.succeeded()) {

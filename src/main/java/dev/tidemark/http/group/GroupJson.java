@@ -13,7 +13,7 @@ import dev.tidemark.http.json.EventIterator;
 import dev.tidemark.http.json.JsonOut;
 import java.util.List;
 
-/** Writes the answers about groups. */
+/** Writes the responses about groups. */
 public final class GroupJson {
     /** Room for the field {@code deliveries} and a comma. */
     private static final int DELIVERIES_BYTES = 24;
@@ -24,7 +24,7 @@ public final class GroupJson {
         return openList(groups).ascii("}");
     }
 
-    /** A list without its closing brace. */
+    /** Writes a list of groups without its closing brace. */
     static JsonOut openList(List<GroupInfo> groups) {
         JsonOut json = new JsonOut(64 + 512 * groups.size()).ascii("{\"groups\":[");
         for (int i = 0; i < groups.size(); i++) {
@@ -46,7 +46,7 @@ public final class GroupJson {
         return json.ascii("]}");
     }
 
-    /** Writes the fields that name a group and tell its settings, without braces. */
+    /** Writes the fields that have a group's name and settings, without braces. */
     @CanIgnoreReturnValue
     public static JsonOut identity(GroupInfo group, JsonOut json) {
         json.ascii("\"stream\":").string(group.id().stream().value());
@@ -113,7 +113,7 @@ public final class GroupJson {
         return json.ascii(taken.more() ? ",\"more\":true}" : "}");
     }
 
-    /** Writes an event without its opening brace. The count goes behind the cursor, because the payload must stay last. */
+    /** Writes an event without its opening brace. The delivery count goes after the cursor, because the payload must stay last. */
     public static void event(EventIterator at, int deliveries, JsonOut json) {
         Chunk chunk = at.chunk();
         int i = at.index();

@@ -43,7 +43,7 @@ public final class GroupRequest {
     /** Heap of parsed ids, as a multiple of their text. */
     private static final long PARSED_FACTOR = 8;
 
-    /** Has room for the most ids of one call, in their longest form. */
+    /** Largest body. It has room for the most ids of one call, in their longest form. */
     private static final int BODY_BYTES_MAX = 512 << 10;
 
     private static final int AFTER_LENGTH_MAX = 1_024;
@@ -61,7 +61,7 @@ public final class GroupRequest {
         return new GroupId(target.stream(), target.group());
     }
 
-    /** Takes a request's body, which is one JSON object, or empty. */
+    /** Collects a request's body, which is one JSON object, or empty. */
     public static void collect(Exchange exchange, Consumer<GroupRequest> then) {
         collectIds(exchange, request -> {
             then.accept(request);
@@ -70,9 +70,9 @@ public final class GroupRequest {
     }
 
     /**
-     * The same for a body that may have many ids. A large one is parsed when there is room for them.
+     * Like {@link #collect}, for a body that may have many ids. A large body is parsed once there is memory for its ids.
      *
-     * @param then its result completes when the ids are let go
+     * @param then returns a future that completes when the ids aren't needed any more
      */
     public static void collectIds(Exchange exchange, Function<GroupRequest, Future<?>> then) {
         String type = exchange.onlyHeader("Content-Type");
@@ -157,12 +157,12 @@ public final class GroupRequest {
                 ticket());
     }
 
-    /** A verb in a body, which names its consumer. */
+    /** Parses an action from a request's body, which names the consumer. */
     Settle settle(Verb verb) {
         return settle(verb, "consumer", verb == Verb.ACK || verb == Verb.RETRY ? text("consumer") : consumer());
     }
 
-    /** A verb in a message on the socket of a consumer. */
+    /** Parses an action from a message on a consumer's socket. */
     public Settle settle(Verb verb, String consumer) {
         return settle(verb, "type", consumer);
     }
@@ -186,13 +186,13 @@ public final class GroupRequest {
                 flag("rest_untried") ? Settle.Rest.UNTRIED : Settle.Rest.STAYS);
     }
 
-    /** A consumer's leave in a body. */
+    /** Parses a request's body with which a consumer leaves. */
     Settle leave() {
         allow(List.of("consumer", "forget"));
         return Settle.untried(consumer(), List.of(), flag("forget") ? Settle.Rest.LEAVES_FOR_GOOD : Settle.Rest.LEAVES);
     }
 
-    /** A leave on a socket, which holds these events. Another socket may have the same consumer's name. */
+    /** Parses a {@code leave} on a socket that holds these events. Only these are released, because another socket may have the same consumer name. */
     public Settle leave(String consumer, List<Position> held) {
         allow(List.of("type", "forget"));
         return Settle.untried(consumer, held, flag("forget") ? Settle.Rest.LEAVES_FOR_GOOD : Settle.Rest.STAYS);
@@ -230,7 +230,7 @@ public final class GroupRequest {
         return after;
     }
 
-    /** Empty if the field is absent. */
+    /** Returns a string field; empty if the field is absent. */
     private String text(String name) {
         Object value = Objects.requireNonNullElse(fields.get(name), "");
         if (value instanceof String text) {

@@ -12,7 +12,7 @@ import dev.tidemark.http.Parameters;
 import dev.tidemark.http.exchange.Exchange;
 import java.util.List;
 
-/** The routes of groups that answer without waiting for events. Any node answers them itself. The caller has checked the right. */
+/** The routes of groups that respond without waiting for events. Any node serves them without forwarding. The caller has checked the right. */
 public final class GroupRoutes {
     private static final List<String> PENDING = List.of("dead", "consumer", "after", "limit");
     private static final int PENDING_LIMIT_DEFAULT = 1_000;
@@ -35,7 +35,7 @@ public final class GroupRoutes {
         exchange.on(backend.groups().show(group), shown -> exchange.json(200, GroupJson.group(shown)));
     }
 
-    /** Each worker may send this at its start. Only the right to manage changes a group that exists. */
+    /** Creates a group or changes its settings. Each worker may send this at its start, so only a caller with the right to manage changes an existing group. */
     public void put(Exchange exchange, GroupId group) {
         Existing existing = exchange.caller().mayManage(group.stream()) ? Existing.CHANGE : Existing.COMPARE;
         GroupRequest.collect(

@@ -1,4 +1,4 @@
-/** Consumer groups: their routes, and the JSON of their requests and answers. */
+/** Consumer groups: their routes, and the JSON of their requests and responses. */
 @NullMarked
 @CheckReturnValue
 package dev.tidemark.http.group;

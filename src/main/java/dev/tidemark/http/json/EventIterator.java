@@ -5,7 +5,7 @@ import dev.tidemark.event.chunk.Slice;
 import dev.tidemark.event.id.Position;
 import java.util.List;
 
-/** Walks over the events of several slices, one by one, in either direction. Can stop at any event and go on later. */
+/** Iterates over the events of several slices, one by one, in either direction. Can stop at any event and continue later. */
 public final class EventIterator {
     private final List<Slice> slices;
     private final int step;

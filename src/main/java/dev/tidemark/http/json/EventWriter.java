@@ -13,8 +13,8 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Writes events in the forms of the answers. Each event is copied once from its chunk's slab. JSON arrays and WebSocket frames keep an
- * event's bytes; line formats turn line breaks between JSON tokens into spaces.
+ * Writes events in the forms of the responses. Each event is copied once from its chunk's slab. JSON arrays and WebSocket frames keep an event's bytes; line
+ * formats turn line breaks between JSON tokens into spaces.
  */
 public final class EventWriter {
     private static final byte[] EVENT_HEAD = ascii("{\"type\":\"event\",");
@@ -24,7 +24,7 @@ public final class EventWriter {
     private static final byte[] SSE_DATA = ascii("\ndata: ");
     private static final byte[] SSE_END = ascii("\n\n");
 
-    /** Size at which a batch frame is closed, so that clients with small limits can take it. Only a single event can be larger. */
+    /** Size at which a batch frame is closed, so that clients with small limits can accept it. Only a single event can be larger. */
     static final int BATCH_BYTES = 32 << 10;
 
     private EventWriter() {}
@@ -115,7 +115,7 @@ public final class EventWriter {
         return EVENT_HEAD.length + chunk.jsonLength(i) - 1;
     }
 
-    /** The same as {@link #frames}, with several events in a frame. */
+    /** Like {@link #frames}, with several events in a frame. */
     public static ByteBuf batchFrames(List<Slice> events, ByteBufAllocator allocator) {
         return batchFrames(null, events, allocator);
     }
@@ -132,7 +132,7 @@ public final class EventWriter {
         return out;
     }
 
-    /** The same messages as Server-Sent Events. */
+    /** The messages of {@link #batchFrames} as Server-Sent Events. */
     public static JsonOut serverSentBatches(StreamName stream, List<Slice> events) {
         JsonOut head = batchHead(stream);
         int bytes = Math.toIntExact(arrayBytes(events)) + 2 * head.length();

@@ -18,7 +18,7 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A growing byte array into which JSON is written. A caller that knows the size gives it, and then nothing is copied twice. Used by one
+ * A growing byte array into which JSON is written. A caller that knows the size passes it as the capacity, and then nothing is copied twice. Used by one
  * thread.
  */
 public final class JsonOut {
@@ -31,7 +31,7 @@ public final class JsonOut {
         bytes = new byte[capacity];
     }
 
-    /** Begins again in the same array. */
+    /** Discards the content, and keeps the array. */
     public void clear() {
         length = 0;
     }
@@ -176,13 +176,13 @@ public final class JsonOut {
         return ascii(",\"reason\":").string(finish.reason()).ascii("}");
     }
 
-    /** Writes a further field that says so, if an answer has reached the finish of its stream. */
+    /** Writes the field {@code finished}, if the response has reached the finish of its stream. */
     @CanIgnoreReturnValue
     public JsonOut finished(boolean reached) {
         return reached ? ascii(",\"finished\":true") : this;
     }
 
-    /** Writes the members that didn't answer as a further field, if there are any. */
+    /** Writes the members that didn't respond as a further field, if there are any. */
     @CanIgnoreReturnValue
     public JsonOut missingMembers(Seam seam) {
         return seam.missingMembers().isEmpty()

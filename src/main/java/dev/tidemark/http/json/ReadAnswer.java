@@ -27,14 +27,13 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The answer to one range read, as a JSON page or as NDJSON. Page after page is read, written and forgotten, as fast as the client takes
- * them, so that memory stays flat. Nothing more is read once the client has left.
+ * The response to one range read, as a JSON page or as NDJSON. Page after page is read, written and dropped, as fast as the client reads, so that memory use
+ * stays flat. Nothing more is read once the client has disconnected.
  *
- * <p>While the live log can't be read, an answer ends where the live log begins, and says that it isn't complete. If such an answer would
- * be empty, the request is refused instead, and the client is told when to try again. Otherwise the client would ask for the next page at
- * once, for ever.
+ * <p>While the live log can't be read, a response ends where the live log begins, and says that it is incomplete. If such a response would be empty, the
+ * request is refused instead, with a time to retry. Otherwise the client would request the next page at once, forever.
  *
- * <p>With a filter, a JSON page also ends when enough was looked at. NDJSON goes through the whole range, with heartbeats in silence.
+ * <p>With a filter, a JSON page also ends once enough bytes were searched. NDJSON covers the whole range, with heartbeats while nothing matches.
  */
 public final class ReadAnswer {
     /** Approximate size of a page that is read. */
@@ -44,12 +43,12 @@ public final class ReadAnswer {
 
     private static final int PULL_GROWTH = 4;
     private static final int PULL_EVENTS = 8_192;
-    /** Room for what usually stands around the events of a page. */
+    /** Room for the JSON that usually surrounds the events of a page. */
     private static final int FRAME_BYTES = 1 << 10;
 
     /** Silence after which a search writes a heartbeat. */
     private static final long HEARTBEAT_NS = 5_000_000_000L;
-    /** The same for a client that has closed its sending side. If nobody is there any more, the second heartbeat fails. */
+    /** Like {@link #HEARTBEAT_NS}, for a client that has closed its sending side. If the client is gone, the second heartbeat fails. */
     private static final long LEAVING_HEARTBEAT_NS = 100_000_000;
 
     private final Exchange exchange;
@@ -97,7 +96,11 @@ public final class ReadAnswer {
         pullBytes = lines ? PULL_BYTES_FIRST : PULL_BYTES;
     }
 
-    /** @param hint tells the client at the end that the request probably doesn't say what was meant; may be null */
+    /**
+     * Starts the read.
+     *
+     * @param hint a warning for the end of the response, that the request is probably a mistake; may be null
+     */
     public void start(@Nullable Filter filter, @Nullable String hint) {
         this.hint = hint;
         filtered = filter != null;
@@ -136,12 +139,12 @@ public final class ReadAnswer {
                 });
     }
 
-    /** Heap that the answer keeps between two pages. */
+    /** Heap that the response keeps between two pages. */
     private long keptBytes(Scan scan) {
         return scan.keptBytes() + (lines ? 0 : out.array().length);
     }
 
-    /** Bytes that the next page may be asked for. A search may look at more than that. */
+    /** Size limit of the next page. A search may examine more bytes than that. */
     private long room() {
         long left = bytesMax - bytes - skippedBytes;
         return filtered ? Math.max(Math.min(left, PULL_BYTES_FIRST), left / Skipped.DISCOUNT) : left;
@@ -152,7 +155,7 @@ public final class ReadAnswer {
             return;
         }
         if (out.length() == 0) {
-            // Lines leave in this step. A JSON page may wait for more events, or for its seam.
+            // Lines are written in this step, so they can use the shared buffer. A JSON page may wait for more events, or for its seam.
             out = lines ? exchange.buffer(pageBytes + FRAME_BYTES) : new JsonOut((int) pageBytes + FRAME_BYTES);
         }
         cursor = page.cursor();
@@ -189,7 +192,7 @@ public final class ReadAnswer {
         } else if (lines || out.length() >= exchange.pieceBytes()) {
             lastLineNs = exchange.nowNs();
             JsonOut piece = out;
-            // Hold nothing while the client takes its time.
+            // Hold no buffer while waiting for a slow client.
             out = new JsonOut(0);
             exchange.keeps(keptBytes(scan));
             exchange.piece(form, piece, () -> pull(scan));
@@ -198,7 +201,7 @@ public final class ReadAnswer {
         }
     }
 
-    /** Goes on after a page without a line. Only a write shows whether a client that has closed its sending side is still there. */
+    /** Continues after a page without a line. Only a write shows whether a client that has closed its sending side is still connected. */
     private void searchOn(Scan scan, Cursor reached) {
         out = new JsonOut(0);
         boolean leaving = exchange.peer.intake.inputEnded;
@@ -215,15 +218,15 @@ public final class ReadAnswer {
     }
 
     /**
-     * True if a JSON page of a descending read begins below a part that is away. No page but the last is complete, so its client
-     * couldn't tell.
+     * True if a JSON page of a descending read begins below an unreachable part. All pages but the last are marked incomplete, so the client couldn't notice
+     * that without another field.
      */
     private boolean jumpsOverEvents(ReadPage page) {
         boolean endsAtThatPart = page.end() && Slice.count(page.events()) < request.limit();
         return !lines && request.descending() && !page.complete() && !endsAtThatPart;
     }
 
-    /** True if the answer has neither an event nor a gap so far. */
+    /** True if the response has neither an event nor a gap so far. */
     private boolean givesNothing() {
         boolean gap = lines ? out.length() > 0 : !gaps.isEmpty();
         return bytes == 0 && !gap && !exchange.isAnswering();
@@ -256,12 +259,12 @@ public final class ReadAnswer {
         }
     }
 
-    /** Begins the last line, which shows that the answer wasn't cut off. */
+    /** Begins the last line, which shows that the response wasn't cut off. */
     public static void endFields(Cursor cursor, boolean complete, JsonOut out) {
         out.ascii("{\"type\":\"end\",\"cursor\":\"" + cursor + "\",\"complete\":" + complete);
     }
 
-    /** Ends the object that ends the answer. */
+    /** Writes the last fields of the response's final object, and closes that object. */
     private void close(@Nullable Seam seam) {
         Cursor reached = cursor;
         out.finished(hasFinish
@@ -306,7 +309,7 @@ public final class ReadAnswer {
     private void finish(boolean bounded) {
         Cursor reached = Objects.requireNonNull(cursor, "no page was taken");
         if (lines && control && bytes == 0 && out.length() == 0) {
-            // The read may have begun behind the finish.
+            // The read may have begun after the finish.
             out = new JsonOut(FRAME_BYTES);
             exchange.onResult(reads.seam(name), seam -> exchange.guard(() -> endLines(reached, seam.result())));
         } else if (lines) {
@@ -328,8 +331,8 @@ public final class ReadAnswer {
     }
 
     /**
-     * Reports a failure. Before anything was written, the answer is a problem. Later, a JSON page ends early and says so, and an NDJSON
-     * answer is cut off without its end line.
+     * Reports a failure. Before anything was written, the response is a problem. Later, a JSON page ends early and says so, and an NDJSON response is cut off
+     * without its end line.
      */
     private void failed(Throwable failure) {
         if (!exchange.isAnswering()) {

@@ -4,14 +4,14 @@ import dev.tidemark.event.id.Cursor;
 import dev.tidemark.search.FoundTail;
 import org.jspecify.annotations.Nullable;
 
-/** The fields that only answers with a filter have. */
+/** The fields that only responses with a filter have. */
 public final class SearchJson {
     private SearchJson() {}
 
     /**
      * Writes how far a search has come.
      *
-     * @param reached the place up to which the search has looked; null for none
+     * @param reached the position that the search has reached; null for none
      */
     static void searched(long events, long incomparable, @Nullable Cursor reached, JsonOut out) {
         out.ascii(",\"searched\":{\"events\":").number(events);
@@ -31,7 +31,7 @@ public final class SearchJson {
         searched(found.searchedEvents(), found.incomparable(), next, out);
     }
 
-    /** Writes all that a tail with a filter has more than others. */
+    /** Writes the fields that only a tail with a filter has. */
     public static void tail(FoundTail found, JsonOut out) {
         stop(found, out);
         out.gaps(found.tail().cursor().generation(), found.gaps());

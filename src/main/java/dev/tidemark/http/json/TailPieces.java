@@ -9,14 +9,14 @@ import java.util.Deque;
 import java.util.List;
 
 /**
- * A tail that may be large. It is written piece by piece as the client takes it, so that a slow client costs one piece and not the whole.
- * Other clients of the event loop have their turn between two pieces. The length is known and sent.
+ * Writes a tail that may be large, piece by piece as the client reads, so that a slow client costs one piece and not the whole. Other clients of the event loop
+ * are served between two pieces. The length is known, and is sent in the head.
  */
 public final class TailPieces {
     /** Size at which a piece is closed. A request on the same event loop waits for one piece. */
     private static final int PIECE_BYTES = 64 << 10;
 
-    /** Bytes after which the memory of the rest is counted again. */
+    /** Number of written bytes after which the memory of the remaining events is counted again. */
     private static final int COUNT_BYTES = 1 << 20;
 
     private final Exchange exchange;
@@ -29,7 +29,9 @@ public final class TailPieces {
     private final Accept form;
     private final JsonOut end;
 
-    /** @param end written behind the events */
+    /**
+     * @param end written after the events
+     */
     public TailPieces(Exchange exchange, List<Slice> events, Accept form, JsonOut end) {
         this.exchange = exchange;
         left = new ArrayDeque<>(events);
@@ -40,10 +42,10 @@ public final class TailPieces {
     }
 
     /**
-     * Begins the answer.
+     * Begins the response.
      *
      * @param start written before the events
-     * @param eventBytes bytes of the events, and of what stands between them
+     * @param eventBytes bytes of the events, and of the separators between them
      */
     public void start(JsonOut start, long eventBytes) {
 
@@ -52,7 +54,7 @@ public final class TailPieces {
         }
     }
 
-    /** Writes a piece. Goes on when the client can take more. */
+    /** Writes a piece, and continues when the client is ready for more. */
     private void write(JsonOut start) {
         // A piece holds at least one event, however large.
         int bytesMax = Math.max(Math.min(PIECE_BYTES, exchange.pieceBytes() / 2), start.length() + nextBytes());

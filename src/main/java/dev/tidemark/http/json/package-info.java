@@ -1,4 +1,4 @@
-/** Answers in JSON. */
+/** Responses in JSON. */
 @NullMarked
 @CheckReturnValue
 package dev.tidemark.http.json;
