@@ -5,6 +5,7 @@ import static dev.tidemark.archive.ArchiveContract.readAll;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import dev.tidemark.support.build.Nightly;
 import dev.tidemark.archive.store.StreamArchive;
 import dev.tidemark.event.Event;
 import dev.tidemark.event.id.Position;
@@ -26,6 +27,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** A process that folds is killed with -9, again and again, at random moments. */
+@Nightly
 class ArchiveKillIT {
     private static final int ROUNDS = Integer.getInteger("tidemark.rounds", 3);
 

@@ -9,6 +9,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import dev.tidemark.support.build.Nightly;
 import dev.tidemark.archive.check.ArchiveCheck;
 import dev.tidemark.archive.queue.ArchiveFolder;
 import dev.tidemark.archive.store.StreamArchive;
@@ -106,6 +107,7 @@ class BlocksIT {
     }
 
     @Test
+    @Nightly
     void blocksMixedWithSingleExcerptsAnswerAsSingleExcerptsAlone() throws IOException {
         long first = Seed.value();
         for (long seed = first; seed < first + Long.getLong("tidemark.seeds", 6); seed++) {

@@ -3,6 +3,7 @@ package dev.tidemark.cli;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import dev.tidemark.support.build.Nightly;
 import dev.tidemark.cli.FakeServer.Answer;
 import dev.tidemark.support.Waiting;
 import dev.tidemark.support.build.TestJvms;
@@ -17,6 +18,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** What only a process of its own shows: signals, pipes, locales, what is loaded. */
+@Nightly
 class CommandProcessIT {
     private static final int SIGNAL_INTERRUPT = 130;
 

@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import dev.tidemark.support.build.Nightly;
 import dev.tidemark.support.Command;
 import dev.tidemark.support.RunningServer;
 import dev.tidemark.support.Waiting;
@@ -31,6 +32,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** The deliveries that count, and what a worker leaves behind. */
 @Timeout(Waiting.TEST_DEADLINE_S)
+@Nightly
 class FailingJobsIT {
     @RegisterExtension
     static final RunningServer SERVER = new RunningServer(Map.of());

@@ -4,6 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import dev.tidemark.support.build.Nightly;
 import com.google.errorprone.annotations.CanIgnoreReturnValue;
 import dev.tidemark.support.Seed;
 import dev.tidemark.support.ServerProcess;
@@ -193,6 +194,7 @@ class CleanStopIT {
     }
 
     @Test
+    @Nightly
     void aStopWaitsForASlowArchive() throws Exception {
         Writer writer = new Writer(0, STREAM, this::api, SEED, 60, 0);
         ServerProcess stopped = stopWhileTheArchiveIsSlow(Waiting.DEADLINE_MS, 2_000, writer);
@@ -210,6 +212,7 @@ class CleanStopIT {
     }
 
     @Test
+    @Nightly
     void aStopThatRunsOutOfTimeSaysWhatIsOnlyInRedisAndLosesNothing() throws Exception {
         Writer writer = new Writer(0, STREAM, this::api, SEED, 60, 0);
         ServerProcess stopped = stopWhileTheArchiveIsSlow(500, 3_000, writer);
@@ -226,6 +229,7 @@ class CleanStopIT {
 
     @Test
     @FreshJvms
+    @Nightly
     void aStopDuringTheStartLeavesNoProcessBehind() throws Exception {
         for (int pauseMs = 0; pauseMs < 3_000; pauseMs += 1_000) {
             ServerProcess server = ServerProcess.launch(data, Map.of(), List.of());

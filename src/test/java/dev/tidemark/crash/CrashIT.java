@@ -3,6 +3,7 @@ package dev.tidemark.crash;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import dev.tidemark.support.build.Nightly;
 import com.google.errorprone.annotations.CanIgnoreReturnValue;
 import dev.tidemark.support.Seed;
 import dev.tidemark.support.ServerProcess;
@@ -73,6 +74,7 @@ class CrashIT {
     }
 
     @Test
+    @Nightly
     void everyAcknowledgedEventOutlivesKillsOfTheServer() throws Exception {
         run("the server", server -> {
             server.kill();
@@ -81,6 +83,7 @@ class CrashIT {
     }
 
     @Test
+    @Nightly
     void everyAcknowledgedEventOutlivesKillsOfRedis() throws Exception {
         run("Redis", ServerProcess::killRedis);
     }

@@ -7,6 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import dev.tidemark.support.build.Nightly;
 import dev.tidemark.access.Rights;
 import dev.tidemark.access.TokensFile;
 import dev.tidemark.client.NewEvent;
@@ -122,6 +123,7 @@ class ProxiesIT {
     }
 
     @Test
+    @Nightly
     void aLoadBalancer() throws Exception {
         try (Nginx nginx = new Nginx(dir, block(2))) {
             everythingWorksAt(nginx.url().toString(), "balanced");
@@ -201,6 +203,7 @@ class ProxiesIT {
     }
 
     @Test
+    @Nightly
     void scriptsNoticeADecodedSlashToo() throws Exception {
         client(NODES.get(0).url()).producer("pages").append(NewEvent.json("1"));
         String decodes = block(1).replace("$tidemark_path;", "/;");

@@ -3,6 +3,7 @@ package dev.tidemark.erase;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import dev.tidemark.support.build.Nightly;
 import dev.tidemark.support.Command;
 import dev.tidemark.support.ServerProcess;
 import dev.tidemark.support.Waiting;
@@ -104,6 +105,7 @@ class ErasingIT {
     }
 
     @Test
+    @Nightly
     void theCommandsNameAWrongIdAndAWildcard() {
         api.append("here", List.of("4711"));
         assertTrue(Command.against(
@@ -204,6 +206,7 @@ class ErasingIT {
     }
 
     @Test
+    @Nightly
     void redisDropsTheLastEventsOfAQuietStreamWithAWindow() throws IOException {
         ErasingAt stream = new ErasingAt(api, "closed");
         api.put("closed", "{\"acceptance_window\":\"3s\"}");

@@ -4,6 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import dev.tidemark.support.build.Nightly;
 import dev.tidemark.livelog.RedisProcess;
 import dev.tidemark.support.Command;
 import dev.tidemark.support.Waiting;
@@ -174,6 +175,7 @@ class HelmChartIT {
     }
 
     @Test
+    @Nightly
     void aSingleServerKeepsItsEventsOnItsVolume() throws Exception {
         JsonObject spec = install("StatefulSet", "--set", "settings.redis.pack=false");
         for (int last = 10; last <= 20; last += 10) {
@@ -192,6 +194,7 @@ class HelmChartIT {
     }
 
     @Test
+    @Nightly
     void aNewNodeIsReadyWithItsShareAndThenTheOldOneGoes() throws Exception {
         try (S3Server s3 = S3Server.start();
                 RedisProcess redis = RedisProcess.start()) {

@@ -3,6 +3,7 @@ package dev.tidemark.resp;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import dev.tidemark.support.build.Nightly;
 import dev.tidemark.livelog.RedisProcess;
 import dev.tidemark.support.InstalledRedis;
 import dev.tidemark.support.Seed;
@@ -25,6 +26,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Redis clients read a stream that other programs write, also the part that Redis no longer has. */
 @Timeout(Waiting.TEST_DEADLINE_S)
+@Nightly
 class AdoptedRespIT {
     private static final int PORT = TestJvms.freePort();
 

@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import dev.tidemark.support.build.Nightly;
 import dev.tidemark.support.Command;
 import dev.tidemark.support.RunningServer;
 import dev.tidemark.support.ServerProcess;
@@ -180,6 +181,7 @@ class RespFrameworksIT {
     }
 
     @Test
+    @Nightly
     void aReaderThatRepeatsAtTheGapOfARestoreIsShownOrLetThrough(@TempDir Path dir) throws IOException {
         String read = "XREAD BLOCK 0 STREAMS K " + port.ids("XADD K * n before").get(0);
         String backup = dir.resolve("backup").toString();

@@ -4,6 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import dev.tidemark.support.build.Nightly;
 import com.sun.net.httpserver.HttpServer;
 import dev.tidemark.livelog.RedisProcess;
 import dev.tidemark.support.Command;
@@ -119,6 +120,7 @@ class BackupIT {
     }
 
     @Test
+    @Nightly
     void anExportTellsOfEventsThatAreStillInTheWindow() {
         assertEquals(
                 201,
@@ -286,6 +288,7 @@ class BackupIT {
     }
 
     @Test
+    @Nightly
     void anExportedStreamIsTheSameWhereItIsImported() throws IOException {
         Api api = SERVER.api();
         byte[] odd = "{\"a\" : 1.0,\r\n  \"b\":[ ]}\n".getBytes(StandardCharsets.UTF_8);

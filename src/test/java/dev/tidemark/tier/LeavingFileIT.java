@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNotEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import dev.tidemark.support.build.Nightly;
 import dev.tidemark.archive.ArchiveContract;
 import dev.tidemark.archive.ArchiveFiles;
 import dev.tidemark.archive.ArchiveReader;
@@ -226,6 +227,7 @@ class LeavingFileIT {
 
     @ParameterizedTest
     @ValueSource(ints = {1, StoredFormat.BLOCKS})
+    @Nightly
     void aBackupGetsTheRestFromTheTier(int format) throws IOException {
         atEachPoint(scene -> {
             scene.roll();

@@ -33,6 +33,7 @@ class RestoreExpiryIT {
     }
 
     @Test
+    @Nightly
     void theCountIsThatOfTheStreamsThatTheFirstStartDeletes() throws IOException {
         String tier = dir.resolve("tier").toUri().toString();
         Map<String, String> twoHoursAgo = Map.of(

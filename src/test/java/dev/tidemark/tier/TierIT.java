@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertNotEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import dev.tidemark.support.build.Nightly;
 import com.google.errorprone.annotations.CanIgnoreReturnValue;
 import dev.tidemark.archive.Archive;
 import dev.tidemark.archive.ArchiveContract;
@@ -568,6 +569,7 @@ class TierIT {
     }
 
     @Test
+    @Nightly
     void nobodyNoticesThatOldFilesHaveLeftTheDisk() throws IOException {
         losing = false;
         StreamArchive whole = files.open(dir.resolve("whole"));

@@ -3,6 +3,7 @@ package dev.tidemark.archive.data;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import dev.tidemark.support.build.Nightly;
 import dev.tidemark.support.Command;
 import dev.tidemark.support.ServerProcess;
 import dev.tidemark.support.Waiting;
@@ -99,6 +100,7 @@ class ArchiveDiskIT {
     /** A disk that can't be written lies over the stream's folder, as where a volume is lost. */
     @Test
     @Tag("R04")
+    @Nightly
     void whileTheArchiveIsReadOnlyNothingIsTrimmedAndAfterwardsItCatchesUpAlone() throws IOException {
         AtomicReference<MountedDisk> over = new AtomicReference<>();
         nothingIsTrimmed(
@@ -253,6 +255,7 @@ class ArchiveDiskIT {
     @Test
     @Tag("R09")
     @FreshJvms
+    @Nightly
     void aDiskThatOthersFilledToTheLastByteEndsNoProcess() throws IOException {
         MountedDisk disk = disk(120);
         ServerProcess first = start();

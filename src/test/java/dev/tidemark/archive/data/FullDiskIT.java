@@ -3,6 +3,7 @@ package dev.tidemark.archive.data;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import dev.tidemark.support.build.Nightly;
 import dev.tidemark.support.ServerProcess;
 import dev.tidemark.support.Waiting;
 import dev.tidemark.support.client.Api;
@@ -58,6 +59,7 @@ class FullDiskIT {
 
     @ParameterizedTest
     @MethodSource("fillings")
+    @Nightly
     void appendsResumeWhenHalfOfTheStreamsAreDeleted(Filling filling) {
         Path data = dir.resolve("data");
         Map<String, String> settings = Map.of(

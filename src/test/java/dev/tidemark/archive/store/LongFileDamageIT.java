@@ -9,6 +9,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import dev.tidemark.support.build.Nightly;
 import dev.tidemark.archive.ArchiveException;
 import dev.tidemark.archive.ArchiveFiles;
 import dev.tidemark.archive.ArchivePage;
@@ -122,6 +123,7 @@ class LongFileDamageIT {
 
     @ParameterizedTest
     @MethodSource("seeds")
+    @Nightly
     void damageCostsOnlyWhatItTouches(long seed) throws IOException {
         Random random = new Random(seed * 7_919);
         boolean isNewest = seed % 2 == 0;

@@ -3,6 +3,7 @@ package dev.tidemark.http.follow;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import dev.tidemark.support.build.Nightly;
 import dev.tidemark.client.Event;
 import dev.tidemark.client.Follow;
 import dev.tidemark.client.Subscription;
@@ -178,6 +179,7 @@ class CutResumeIT {
     @Test
     @Order(1)
     @Timeout(Waiting.TEST_DEADLINE_S)
+    @Nightly
     void cutsAtRandomMomentsLoseNothingAndRepeatNothing() throws Exception {
         System.out.println("seed " + SEED);
         SERVER.api().put("cut", "{\"live_max_events\":2000}");

@@ -4,6 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import dev.tidemark.support.build.Nightly;
 import dev.tidemark.support.ServerProcess;
 import dev.tidemark.support.Waiting;
 import dev.tidemark.support.client.Api;
@@ -204,6 +205,7 @@ class ForeignHandsIT {
     // ---- taken out while the server runs
 
     @Test
+    @Nightly
     void whatIsTakenOutWhileTheServerRunsIsFoldedFromMemory() {
         start();
         for (Taken taken : Taken.ofOneStream()) {
@@ -332,6 +334,7 @@ class ForeignHandsIT {
     }
 
     @Test
+    @Nightly
     void whatFlushallTakesWhileTheServerIsDownIsAGapToo() {
         takeOutWhileDown(List.of(Taken.EVERYTHING));
     }

@@ -4,6 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import dev.tidemark.support.build.Nightly;
 import dev.tidemark.livelog.DelayProxy;
 import dev.tidemark.livelog.RedisProcess;
 import dev.tidemark.support.ServerProcess;
@@ -92,6 +93,7 @@ class RedisAwayIT {
     @Test
     @Tag("R13")
     @Tag("F15")
+    @Nightly
     void afterPacketsToRedisWereDroppedAppendsSucceedAndASubscriberHasEverythingWithinSeconds() throws Exception {
         RedisProcess redis = RedisProcess.start();
         toClose.add(redis);

@@ -4,6 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import dev.tidemark.support.build.Nightly;
 import dev.tidemark.archive.Trees;
 import dev.tidemark.archive.data.Disk;
 import dev.tidemark.support.ServerProcess;
@@ -41,6 +42,7 @@ class ObjectStorageIT {
     Path dir;
 
     @Test
+    @Nightly
     void aNewMachineServesWhatTheTierHasAndTellsOfTheRest() throws Exception {
         try (FakeBucket bucket = new FakeBucket()) {
             Map<String, String> environment = new HashMap<>(S3Server.LOGIN);

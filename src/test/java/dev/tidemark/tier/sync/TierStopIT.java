@@ -4,6 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import dev.tidemark.support.build.Nightly;
 import dev.tidemark.support.ServerProcess;
 import dev.tidemark.support.Waiting;
 import dev.tidemark.support.client.Api;
@@ -80,6 +81,7 @@ class TierStopIT {
 
     @Test
     @FreshJvms // the end of the process ends the upload
+    @Nightly
     void aStopThatRunsOutOfTimeNamesTheStreamsThatAreLeft() {
         environment.put("TIDEMARK_SHUTDOWN_TIMEOUT", "2s");
         bucket.hangs = (kind, name) -> name.endsWith(".seg");
@@ -96,6 +98,7 @@ class TierStopIT {
     }
 
     @Test
+    @Nightly
     void missingRightsEndANewStartAndWarnAServerThatHasItsData() {
         String missing = "put (s3:PutObject): 403 AccessDenied, list (s3:ListBucket): 403 AccessDenied";
         bucket.refused.addAll(List.of("PUT", "LIST"));
