@@ -29,7 +29,7 @@ public final class AccessControl {
      *
      * @param name name of the token; empty if the token isn't valid
      * @param untilMs time at which the token expires
-     * @param source the tokens that this was looked up in
+     * @param source the tokens in which the token was found
      * @param refusal the reason why the token isn't valid; empty if it is valid
      */
     record Grant(String name, Rights rights, long untilMs, Object source, String refusal) {
@@ -42,7 +42,7 @@ public final class AccessControl {
         }
     }
 
-    /** All that a token is looked up in. Replaced as a whole when a part has changed. */
+    /** The tokens and keys against which a token is checked. Replaced as a whole when a part has changed. */
     private record Known(Tokens tokens, @Nullable JwtKeys jwt) {}
 
     private final @Nullable JwtOptions jwt;
@@ -57,7 +57,7 @@ public final class AccessControl {
     /** The minute in which each reason was last logged. */
     private final Map<JwtKeys.Refusal, Long> logged = new ConcurrentHashMap<>();
 
-    // Written by the thread that looks at the files.
+    // Written by the thread that reloads the files.
     private volatile Known known;
     private volatile String leftOut = "";
     private volatile List<String> certificateTroubles = List.of();
@@ -97,7 +97,7 @@ public final class AccessControl {
         look();
     }
 
-    /** Access control without any: everybody may do everything. */
+    /** An instance that allows everybody everything. */
     public static AccessControl open(Vertx vertx, Clock clock) {
         return new AccessControl(null, null, vertx, clock);
     }
@@ -111,7 +111,9 @@ public final class AccessControl {
         return open;
     }
 
-    /** Takes tokens and keys again if they have changed. A failure changes nothing, and is tried again. Blocks. */
+    /**
+     * Reloads tokens and keys if they have changed. A failure changes nothing, and the next call tries again. Blocks.
+     */
     public void look() {
         tokensFile.ifChanged(this::takeTokens);
         JwtOptions options = jwt;
@@ -147,7 +149,11 @@ public final class AccessControl {
         return all;
     }
 
-    /** The client that shows this token; null for none. */
+    /**
+     * The client that presents a token.
+     *
+     * @param token null if the client has none
+     */
     public Caller caller(@Nullable String token) {
         return open ? everybody : new Caller(this, token);
     }
@@ -181,7 +187,10 @@ public final class AccessControl {
         return new Grant("", Rights.NONE, clock.wallMs() + REFUSED_MS, in, reason);
     }
 
-    /** Logs each reason once a minute at most, because anybody can cause a refusal. */
+    /**
+     * Logs a refusal, each reason at most once a minute, because anybody can cause one. Requests the issuer's keys
+     * again if new ones might help.
+     */
     private void note(JwtKeys.Refusal refusal) {
         if (download != null && refusal.asksForKeys()) {
             download.hurry();

@@ -7,8 +7,9 @@ import java.util.Locale;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A client with the token that it has shown. Its rights are looked up once, and again when tokens have changed or the token's time is over.
- * So it can be asked for every request, and all through a subscription. Owned by one event loop.
+ * A client with the token that it has presented. The rights are looked up once, and again when the tokens have changed
+ * or this token has expired. So they can be checked for every request, and throughout a subscription. Owned by one
+ * event loop.
  */
 public final class Caller {
     private final AccessControl access;
@@ -91,10 +92,11 @@ public final class Caller {
     }
 
     /**
-     * Checks a right before anything is looked up, so that neither the answer nor its time tells whether the stream exists.
+     * Checks a right before anything is looked up, so that neither the response nor its timing reveals whether the
+     * stream exists.
      *
-     * @throws Problem {@link Problem.Kind#UNAUTHORIZED} without a valid token, {@link Problem.Kind#NOT_FOUND} for a stream that the client
-     *     may not read, {@link Problem.Kind#FORBIDDEN} for everything else
+     * @throws Problem {@link Problem.Kind#UNAUTHORIZED} without a valid token, {@link Problem.Kind#NOT_FOUND} for a
+     *     stream that the client may not read, {@link Problem.Kind#FORBIDDEN} for everything else
      */
     public void must(Right right, StreamName name) {
         Rights rights = rights();

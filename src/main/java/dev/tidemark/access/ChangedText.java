@@ -11,14 +11,14 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** The text of a file or a URL, which is taken again when it has changed. One thread at a time. */
+/** The text of a file or a URL, which is applied again when it has changed. One thread at a time. */
 public final class ChangedText {
     private static final Logger LOG = LoggerFactory.getLogger(ChangedText.class);
     private static final int FILE_MIB_MAX = 64;
 
-    /** The place of a text. */
+    /** The file or URL of a text. */
     interface Source {
-        /** The text as it is now; null if there is no news. May block. */
+        /** The text as it is now; null if there is nothing new to read. May block. */
         @Nullable
         String read() throws IOException;
     }
@@ -26,14 +26,14 @@ public final class ChangedText {
     private final String name;
     private final String kept;
     private final Source source;
-    /** Hash of the text that was taken last. */
+    /** Hash of the text that was applied last. */
     private String taken = "";
 
-    /** Read by any thread. */
+    /** See {@link #trouble()}. Read by any thread. */
     private volatile String trouble = "";
 
     /**
-     * @param name setting and place, for messages
+     * @param name the setting and its file or URL, for messages
      * @param kept says what stays in force after a failure
      */
     ChangedText(String name, String kept, Source source) {
@@ -72,9 +72,10 @@ public final class ChangedText {
     }
 
     /**
-     * Hands on the text if it isn't the one that was taken before. After a failure, the earlier text stays in force.
+     * Passes the text to {@code then} if it differs from the one that was applied before. After a failure, the earlier
+     * text stays in force.
      *
-     * @return true if the text was taken
+     * @return true if a new text was applied
      */
     public synchronized boolean ifChanged(Consumer<String> then) {
         try {
@@ -101,7 +102,7 @@ public final class ChangedText {
         }
     }
 
-    /** The reason why the last look failed, as a sentence; empty if it didn't. Any thread. */
+    /** The reason why the last reload failed, as a sentence; empty if it succeeded. Any thread. */
     public String trouble() {
         return trouble;
     }

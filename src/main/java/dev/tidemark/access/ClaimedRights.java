@@ -16,7 +16,7 @@ import org.jspecify.annotations.Nullable;
  * "read:orders/ metrics"                     scopes with spaces between them
  * </pre>
  *
- * The scope {@code read+write:orders/} stands for two. Other scopes are passed over, because a token may be meant for other services, too.
+ * The scope {@code read+write:orders/} stands for two. Other scopes are ignored, because a token may be meant for other services, too.
  */
 final class ClaimedRights {
     private static final String READ_WRITE = "read+write:";
@@ -26,7 +26,7 @@ final class ClaimedRights {
     /**
      * The rights in a token's claims; null if the claim is missing, or has no scope for us.
      *
-     * @param manages false to pass over the right to manage, which other services use as a scope too
+     * @param manages false to ignore the right to manage, which other services use as a scope too
      */
     static @Nullable Rights of(JsonObject claims, String path, String scopePrefix, boolean manages) {
         Object claim = find(claims, path);

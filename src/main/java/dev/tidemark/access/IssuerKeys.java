@@ -15,7 +15,10 @@ import java.util.Base64;
 import java.util.List;
 import java.util.Map;
 
-/** Brings keys from the forms in which issuers publish them into the form of Vert.x, which wants a key once for each algorithm. */
+/**
+ * Converts keys from the forms in which issuers publish them to the form of Vert.x, which needs a key once for each
+ * algorithm.
+ */
 final class IssuerKeys {
     private static final List<String> RSA = List.of("RS256", "RS384", "RS512", "PS256", "PS384", "PS512");
     /** The signatures that each type of public key can check. */

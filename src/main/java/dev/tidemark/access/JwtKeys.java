@@ -22,7 +22,7 @@ final class JwtKeys {
     /** A token that says nothing and has no signature. */
     private static final String UNSIGNED = "e30.e30";
 
-    /** The reasons for a refusal. They quote nothing of a token, so they are safe in answers and in the log. */
+    /** The reasons for a refusal. They quote nothing of a token, so they are safe in responses and in the log. */
     enum Refusal {
         MALFORMED("it isn't a signed JSON Web Token"),
         NO_KEYS("the server has no key of the issuer"),
@@ -129,7 +129,7 @@ final class JwtKeys {
         return new AccessControl.Grant("jwt " + subject, rights, untilMs, source);
     }
 
-    /** Vert.x tells the failed checks of claims apart only by its messages. */
+    /** The reason for a failed check. Vert.x distinguishes the failed checks of claims only by its messages. */
     private static Refusal refusal(Throwable failure) {
         String message = String.valueOf(failure.getMessage());
         if (failure instanceof NoSuchKeyIdException) {

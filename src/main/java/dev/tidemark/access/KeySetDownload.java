@@ -17,8 +17,9 @@ import java.util.concurrent.TimeoutException;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Downloads an issuer's key set again and again, so that the server follows a rotation. Only the first {@link #read} waits for the issuer.
- * Later ones begin a download or pick one up, so a slow issuer doesn't delay the revocation of a token. One thread at a time.
+ * Downloads an issuer's key set periodically, so that the server follows a rotation. Only the first {@link #read} waits
+ * for the issuer. Later ones begin a download or pick one up, so a slow issuer doesn't delay the revocation of a token.
+ * One thread at a time.
  */
 final class KeySetDownload implements ChangedText.Source {
     static final int BYTES_MAX = 1 << 20;
@@ -38,7 +39,7 @@ final class KeySetDownload implements ChangedText.Source {
     private boolean first = true;
     private long begunNs;
 
-    /** True if the next download shouldn't wait for its turn. Written by any thread. */
+    /** True if the next download shouldn't wait for the regular interval. Written by any thread. */
     private volatile boolean wanted;
 
     private record Download(CompletableFuture<HttpResponse<Void>> answer, ByteArrayOutputStream body) {}

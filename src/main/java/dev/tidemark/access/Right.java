@@ -12,6 +12,6 @@ public enum Right {
     MANAGE,
     /** To do everything: also to adopt, import, fold, verify and back up streams. */
     ADMIN,
-    /** To see the figures of the server. */
+    /** To see the metrics of the server. */
     METRICS
 }

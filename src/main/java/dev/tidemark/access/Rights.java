@@ -12,7 +12,7 @@ import java.util.stream.Stream;
  * @param consume prefixes of the names of streams whose groups may be used; these streams may be read too
  * @param manage prefixes of the names of streams that may be changed and deleted; these have the three rights above too
  * @param admin true if everything is allowed
- * @param metrics true if the figures of the server may be seen
+ * @param metrics true if the metrics of the server may be seen
  */
 public record Rights(
         List<String> read,

@@ -205,7 +205,7 @@ final class Tokens {
             throw new IllegalArgumentException("expires: " + doubt);
         }
         try {
-            // Only this parser reads a year behind 9999, which `token create --expires` may write.
+            // Only this parser reads a year after 9999, which `token create --expires` may write.
             return plain(value).startsWith("+")
                     ? Instant.parse(plain(value)).toEpochMilli()
                     : TimeText.parse(plain(value));
@@ -216,7 +216,7 @@ final class Tokens {
         }
     }
 
-    /** An entry as it stands in the file. */
+    /** An entry as it is written in the file. */
     static String written(Entry entry) {
         StringBuilder text = new StringBuilder(entry.name())
                 .append(": {sha256: \"")

@@ -84,7 +84,7 @@ public final class TokensFile {
         return true;
     }
 
-    /** Refuses an edit that would change other tokens, or would miss its own. */
+    /** Returns the edited text. Refuses an edit that would change other tokens, or would fail to change its own. */
     private static String checked(String before, String after, String name, boolean isThere) {
         Set<Tokens.Entry> good = Set.copyOf(Tokens.parse(after, reason -> {}));
         boolean othersStay = Tokens.parse(before, reason -> {}).stream()

@@ -27,7 +27,7 @@ final class TokensText {
     private static final Pattern LINE = Pattern.compile("[^\r\n]*+(?:\r\n|\r|\n)|[^\r\n]++");
     private static final Pattern LINE_END = Pattern.compile("\r\n|\r|\n");
     private static final Pattern NAME = Pattern.compile("\\uFEFF?([ \t]*+)[\"']?([^\\s#:\"'{]++)[\"']?[ \t]*+:");
-    /** Behind a name: the fields of a token, in braces or on the next line. */
+    /** Matches the text after a name if that text is the fields of a token, in braces or on the next line. */
     private static final Pattern FIELDS_FOLLOW =
             Pattern.compile("[\\s{\"']*+(?:" + String.join("|", Tokens.FIELDS) + ")[\"']?[ \t]*+:");
 
@@ -35,7 +35,7 @@ final class TokensText {
     private static final Pattern NO_ENTRY = Pattern.compile("\\uFEFF?(?:#|---|\\.\\.\\.|\\{}|\\s*+$)");
 
     /**
-     * An entry and its place in the text.
+     * An entry and its position in the text.
      *
      * @param value null if the entry isn't valid YAML
      * @param fault says why it isn't; else empty
@@ -48,7 +48,7 @@ final class TokensText {
     /** Index of the brace that closes a file in the style of JSON; -1 for a file of lines. */
     private int brace = -1;
 
-    // YAML counts code points. This pair turns rising ones into indexes.
+    // YAML counts code points. These two fields convert rising counts of code points to indexes.
     private int point;
     private int index;
 
@@ -149,7 +149,10 @@ final class TokensText {
 
     // ---- a file with a mistake
 
-    /** An entry goes on over the lines that are indented further, except those that plainly begin another entry. */
+    /**
+     * Splits an invalid file into entries. An entry continues over the lines that are indented further, except those
+     * that plainly begin another entry.
+     */
     private void cutByLines() {
         Matcher open = null;
         int from = 0;
@@ -166,7 +169,8 @@ final class TokensText {
                                     .matcher(text)
                                     .region(line.start() + name.end(), text.length())
                                     .lookingAt());
-            // A field that has slipped to the left spoils its entry. Without the field, that might never expire.
+            // A field with too little indentation makes its entry invalid. Without that field, the token might never
+            // expire.
             boolean isField = begins && open != null && isField(name, line.start());
             boolean goesOn = open != null
                     && (isField || (!begins && " \t}]-".indexOf(words.charAt(0)) >= 0 && !words.startsWith("---")));

@@ -11,8 +11,9 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The sources that a collection must look at, in a rotating order. Each piece of work has a ticket, and the oldest open ticket tells up to
- * which moment the collection is whole. Keepers call {@link #add}; all else comes from the collector's loop.
+ * The sources that a collection must check for new events, in a rotating order. Each piece of work has a ticket, and
+ * the oldest open ticket shows up to which moment the collection is complete. Keepers call {@link #add}; all other
+ * calls come from the collector's loop.
  */
 final class Backlog {
     /** Work that was asked for at one moment. */
@@ -27,16 +28,16 @@ final class Backlog {
         }
     }
 
-    /** One source. It is done when it is copied up to the end that it had at the first read. */
+    /** The work for one source: copying up to the end that the source had at the first read. */
     static final class Work {
         final StreamName name;
-        /** Null before that read. On the collector's loop. */
+        /** The end to copy up to; null before the first read. On the collector's loop. */
         @Nullable
         Cursor goal;
 
         private Ticket ticket;
         private boolean hasBegun;
-        /** For the events that have come since the work began. */
+        /** The ticket for the events that have arrived since the work began. */
         private @Nullable Ticket later;
 
         private Work(StreamName name, Ticket ticket) {
@@ -49,13 +50,13 @@ final class Backlog {
     private final Clock clock;
     private final Map<StreamName, Work> all = new HashMap<>();
     private final Set<Work> waiting = new LinkedHashSet<>();
-    /** The oldest first. */
+    /** The tickets with unfinished work, oldest first. */
     private final Set<Ticket> open = new LinkedHashSet<>();
 
     private long tickets;
-    /** That of the walk under way, or of the last one while its sources are copied. */
+    /** The ticket of the walk in progress, or of the last walk while its sources are copied. */
     private @Nullable Ticket walk;
-    /** That of a walk which hasn't begun. It stands for all sources that found no room here. */
+    /** The ticket of a walk that hasn't begun. It stands for all sources that found no room in this backlog. */
     private @Nullable Ticket nextWalk;
 
     Backlog(int namesMax, Clock clock) {
@@ -98,7 +99,10 @@ final class Backlog {
         nextWalk = nextWalk == null ? newTicket() : nextWalk;
     }
 
-    /** True if a walk was asked for, and the last one has ended but for some sources. */
+    /**
+     * Begins a walk if one was requested, and the last one has ended except for unreadable sources. True if a walk
+     * begins.
+     */
     synchronized boolean beginWalk(Set<StreamName> unreadable) {
         boolean begins = nextWalk != null && holdsOnly(unreadable);
         if (begins) {
@@ -130,12 +134,12 @@ final class Backlog {
         release(Objects.requireNonNull(walk));
     }
 
-    /** Number of the walk's sources that aren't done, and one more until its end. */
+    /** Number of the walk's sources that aren't done, plus one while the walk is still listing sources. */
     synchronized int walked() {
         return walk == null ? 0 : walk.holders;
     }
 
-    /** True if no walk is asked for, and the last one has ended but for some sources. */
+    /** True if no walk is requested, and the last one has ended except for {@code sources}. */
     synchronized boolean hasWalkedAllBut(Set<StreamName> sources) {
         return nextWalk == null && (sources.isEmpty() ? !isWalking() : holdsOnly(sources));
     }
@@ -162,7 +166,7 @@ final class Backlog {
         return waiting.isEmpty() ? null : take(waiting.iterator().next().name);
     }
 
-    /** Takes a source out of turn; null unless it waits. */
+    /** Takes a source's work regardless of the order; null unless that work is waiting. */
     synchronized @Nullable Work take(StreamName name) {
         Work work = all.get(name);
         if (work == null || !waiting.remove(work)) {

@@ -14,7 +14,7 @@ import java.nio.LongBuffer;
  *   collection's generation (8) | through (16) | serial (8) | part (4) | parts (4) | entries of {@link Positions} (24 each)
  * </pre>
  *
- * @param serial tells the parts of one attempt from those of another
+ * @param serial distinguishes the parts of one attempt from those of another
  */
 record Checkpoint(Generation collection, Position through, long serial, LongBuffer entries) {
     static final int ENTRY_BYTES = Positions.LONGS * Long.BYTES;
@@ -41,7 +41,7 @@ record Checkpoint(Generation collection, Position through, long serial, LongBuff
         return new NewEvent(bytes.array(), "application/octet-stream", Event.NO_TIME, null);
     }
 
-    /** Takes parts from the newest to the oldest, until it has a whole checkpoint. */
+    /** Reads parts from the newest to the oldest, until they form a complete checkpoint. */
     static final class Search {
         private final Generation collection;
         private long serial;

@@ -14,14 +14,20 @@ import java.util.stream.IntStream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Stores and finds the checkpoints of one collection or member, and lets retention go on up to the newest. On the collector's loop. */
+/**
+ * Stores and finds the checkpoints of one collection or member, and lets retention prune up to the newest one. On the
+ * collector's loop.
+ */
 final class Checkpoints {
     private static final Logger LOG = LoggerFactory.getLogger(Checkpoints.class);
     private static final long HOUR_NS = 3_600_000_000_000L;
     private static final long RETRY_NS = 10_000_000_000L;
     private static final long LOOK_MS = 1_000;
     private static final int PARTS_AT_ONCE = 16;
-    /** A checkpoint is due early when new copies exceed both these bytes and so many checkpoints. */
+    /**
+     * A checkpoint is due early when the new copies exceed both these bytes and {@link #SIZES_MIN} times a checkpoint's
+     * size.
+     */
     private static final long BYTES_MIN = 16 << 20;
 
     private static final long SIZES_MIN = 8;
@@ -67,7 +73,7 @@ final class Checkpoints {
         newBytes += bytes;
     }
 
-    /** @param isCurrent false once the positions don't count any more */
+    /** @param isCurrent false once the positions are outdated */
     void storeIfDue(Positions positions, Position lastCopy, BooleanSupplier isCurrent) {
         long nowNs = ports.clock().monotonicNs();
         boolean isDue = nowNs - dueNs >= 0

@@ -21,7 +21,7 @@ import java.util.function.Supplier;
 /**
  * The parts of a shard that its collections use.
  *
- * @param keepAll folds a stream, and gives the position up to which its events would outlive a loss of Redis
+ * @param keepAll folds a stream, and returns the position up to which its events would outlive a loss of Redis
  * @param kept the position up to which both archive and tier have a stream
  * @param diskTrouble empty unless the disk is short of room
  * @param hasUnreadable true if the start has left out streams whose records can't be read
@@ -42,7 +42,10 @@ public record CollectPorts(
     private static final int PAGE_EVENTS = 4_096;
     private static final int PAGE_BYTES = 512 << 10;
 
-    /** Reads a page when there is room for it, and fails unless it is complete. The result's handler must count what it keeps. */
+    /**
+     * Reads a page once memory has room, and fails unless the page is complete. The caller must account for the memory
+     * of the events that it keeps.
+     */
     Future<ReadPage> page(KeeperStream stream, PositionRange range, long bytesMax) {
         long room = stream.snapshot().covers(range.after()) ? 0 : memory.pageBytes(bytesMax);
         return memory.with(
@@ -54,7 +57,7 @@ public record CollectPorts(
                                 Problem.Kind.UNAVAILABLE, "a part of stream '" + stream.name() + "' is unreachable")));
     }
 
-    /** Reads all above a position, for as long as {@code goesOn} wants more. */
+    /** Reads all events above a position, page by page, while {@code goesOn} returns true. */
     Future<Void> read(KeeperStream stream, Position after, boolean descending, Predicate<ReadPage> goesOn) {
         Promise<Void> done = Promise.promise();
         read(stream, new PositionRange(after, Position.MAX, PAGE_EVENTS, descending), goesOn, done);

@@ -27,8 +27,9 @@ import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The reads of clients. Those of a collection first wait for the copies of all that its sources have acknowledged, or else aren't complete.
- * Ranges between positions don't wait, because their protocols can't tell that. Any event loop.
+ * Wraps the reads of clients. A read of a collection first waits until all events that its sources have acknowledged
+ * are copied; if that takes too long, the result is marked as incomplete. Ranges between positions don't wait, because
+ * their protocols can't report an incomplete result. Any event loop.
  */
 public record CollectedReads(Reads reads, EventLoop.Current loops) implements Reads {
     static final long WAIT_MS = 2_000;
@@ -72,7 +73,7 @@ public record CollectedReads(Reads reads, EventLoop.Current loops) implements Re
                         name, () -> reads.scan(name, request), scan -> new WithoutEnd(scan, request.descending()));
     }
 
-    /** Marks the pages as a read does whose newest part is unreachable. */
+    /** Marks a scan's pages as incomplete, like those of a read whose newest part is unreachable. */
     private record WithoutEnd(Scan scan, boolean descending) implements Scan {
         @Override
         public Future<ReadPage> next(int eventsMax, long bytesMax) {

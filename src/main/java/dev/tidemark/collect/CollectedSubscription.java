@@ -23,8 +23,8 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A subscription to any stream. In a collection it is caught up only when the copies are there, and it ends at a notice if it would end at a
- * gap. On the subscriber's loop.
+ * Wraps a subscription to any stream. A subscription to a collection is caught up only when the pending copies are
+ * there. One that closes on a gap also closes on a notice. On the subscriber's loop.
  */
 final class CollectedSubscription implements Subscription, Subscriber {
     private static final long RETRY_MS = 250;
@@ -89,7 +89,9 @@ final class CollectedSubscription implements Subscription, Subscriber {
         }));
     }
 
-    /** A new subscription is caught up once it has all that was stored at its start. */
+    /**
+     * Replaces the subscription. The new one is caught up only when it has all events that were stored at its start.
+     */
     private void subscribeAgain() {
         state = State.RESUMING;
         running.close();

@@ -35,7 +35,10 @@ import org.jspecify.annotations.Nullable;
 final class Collector {
     private static final long BEAT_MS = 1_000;
     private static final long RETRY_MS = 250;
-    /** Least time between two small batches that nobody waits for, so that appends to sources keep most of the forces. */
+    /**
+     * Least time between two small batches that no reader waits for, so that most fsyncs are left to the appends to
+     * sources.
+     */
     private static final long GATHER_MS = 20;
 
     private static final long UNFOLDED_BYTES_MAX = 64 << 20;
@@ -62,7 +65,7 @@ final class Collector {
     private final Deletions deletions;
     private final Checkpoints checkpoints;
     private final StartEnds startEnds = new StartEnds();
-    /** The oldest first. */
+    /** The waiting readers, oldest first. */
     private final Set<Barrier> barriers = new LinkedHashSet<>();
 
     private State state = State.UNSURE;
@@ -71,7 +74,7 @@ final class Collector {
 
     private String failure = "";
 
-    /** The end of the copies that Redis has lost, and that are archived since. */
+    /** The end of the copies that Redis has lost, and that have been archived since. */
     private Position rescued = Position.ZERO;
 
     private boolean isRescuing;
@@ -82,7 +85,7 @@ final class Collector {
     private volatile boolean hasEnded;
     private volatile boolean gathers;
 
-    /** @param obstacle gives the reason why this shard copies nothing now; else an empty text */
+    /** @param obstacle returns the reason why this shard copies nothing now; else an empty text */
     Collector(KeeperStream collection, CollectPorts ports, Appends appends, Supplier<String> obstacle) {
         this.collection = collection;
         this.ports = ports;
@@ -99,7 +102,10 @@ final class Collector {
 
     // ---- any thread
 
-    /** No prefix matches a hidden stream, whose name begins with a control character. */
+    /**
+     * True if a stream is a source of this collection. No prefix matches a hidden stream, whose name begins with a
+     * control character.
+     */
     boolean takes(KeeperStream stream) {
         return stream.name().value().startsWith(prefix) && !stream.settings().isCollection();
     }
@@ -179,7 +185,9 @@ final class Collector {
 
     // ---- the loop
 
-    /** Looks again and again at the things that nobody reports: obstacles, and the time for a checkpoint. */
+    /**
+     * Periodically wakes the loop for changes that nothing reports: the end of a pause, and the time for a checkpoint.
+     */
     void beat() {
         if (!hasEnded) {
             ports.loop().schedule(trouble.isEmpty() && copies != null ? BEAT_MS : RETRY_MS, this::beat);
@@ -204,7 +212,7 @@ final class Collector {
         }
     }
 
-    /** Gives the reason for a pause; else an empty text. */
+    /** Does the work that is possible now. Returns the reason for a pause, or an empty text. */
     private String work() {
         Membership member = collection.membership();
         String stop = member == null || member.isLive() ? obstacle.get() : "the collection is being created or deleted";
@@ -237,7 +245,10 @@ final class Collector {
         return "";
     }
 
-    /** Sources that can't be read keep their positions, so that they hold up no checkpoint. */
+    /**
+     * Ends the first walk once all readable sources are done. Unreadable sources keep their positions, so that they
+     * hold up no checkpoint.
+     */
     private void endFirstWalk(Copies known) {
         Set<StreamName> passed = known.lacksPositions() ? Set.of() : pages.unreadable();
         if (backlog.hasWalkedAllBut(passed)) {
@@ -246,7 +257,10 @@ final class Collector {
         }
     }
 
-    /** A later copy would prove a position above those that Redis has lost. After a kill, nobody would copy them again. */
+    /**
+     * True while copies that Redis has lost aren't archived yet; starts their fold. A later copy would store a position
+     * above the lost copies, and after a kill they would never be copied again.
+     */
     private boolean awaitsRescue() {
         Position lost = collection.redisLacksThrough();
         if (lost.isAfter(rescued) && !isRescuing) {

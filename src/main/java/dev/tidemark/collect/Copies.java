@@ -17,8 +17,9 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The events of a collection or member, and the positions that they prove. Each append names the end that this class knows. So a batch whose
- * fate is unknown is either found by {@link #catchUp}, or makes the next one fail. On the collector's loop.
+ * The events of a collection or member, and the sources' positions that these events show. Each append states the end
+ * that this class expects. So a batch with an unknown outcome is either found by {@link #catchUp}, or makes the next
+ * append fail. On the collector's loop.
  */
 final class Copies {
     private final KeeperStream collection;
@@ -41,7 +42,7 @@ final class Copies {
     /** The end of the copies that were pruned although no checkpoint covers them, as after a restore. */
     private Position pruned = Position.ZERO;
 
-    /** @param collection is open */
+    /** @param collection must be open */
     Copies(
             KeeperStream collection,
             CollectPorts ports,
@@ -72,7 +73,10 @@ final class Copies {
         return outdated != null;
     }
 
-    /** Stands for the events that such sources had at the start. Their ids needn't be times, so the notice ends now. */
+    /**
+     * The notice for the events that sources without a position had at the start. Their ids needn't be times, so its
+     * gap ends at the present time.
+     */
     NewEvent notice() {
         return new CopyFormat(collection.id())
                 .ofAllSources(Position.max(pruned, new Position(ports.clock().wallMs(), 0)));
@@ -134,7 +138,7 @@ final class Copies {
                 .isAfter(of(source));
     }
 
-    /** Drops the positions of streams that are gone, once all others were asked for. */
+    /** Ends the first walk. Drops the positions of deleted streams, since the walk has taken over all others. */
     void walked() {
         if (loaded != null && ports.hasUnreadable()) {
             positions.raise(loaded.copy());
@@ -151,7 +155,7 @@ final class Copies {
         return loaded == null;
     }
 
-    /** After a failure, {@link #catchUp} comes next. */
+    /** Appends copies. After a failure, the caller must call {@link #catchUp} before the next append. */
     Future<Void> append(List<NewEvent> events) {
         return appends.append(collection, 0, events, null, new ExpectedEnd(null, end))
                 .map(stored -> {

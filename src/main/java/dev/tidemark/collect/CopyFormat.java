@@ -24,7 +24,7 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The events of a collection. Their cursors prove how far each source is copied.
+ * The format of a collection's events. Their cursors show how far each source is copied.
  *
  * <pre>
  * copy     {"stream":"orders/17","generation":"…","id":"…","cursor":"…","at":…,"data":…}     or "omitted":true
@@ -70,7 +70,7 @@ final class CopyFormat {
                 at = id;
             }
         }
-        // The next page tells a gap again, unless this one has entered it.
+        // The next page reports a gap again, unless this one has entered it.
         Position end = page.cursor().position();
         for (Gap gap : gaps.subList(told, gaps.size())) {
             if (gap.from().isBefore(end) && end.isAfter(after)) {
@@ -96,7 +96,7 @@ final class CopyFormat {
         return NewEvent.json(afterHead(bare, 0, end + OMITTED.length));
     }
 
-    /** The fields of an object, after those that name the source. */
+    /** Returns a JSON object with the fields that name the source, followed by the fields of {@code object}. */
     private byte[] afterHead(byte[] object, int from, int length) {
         byte[] all = Arrays.copyOf(head, head.length + length - 1);
         System.arraycopy(object, from + 1, all, head.length, length - 1);
@@ -120,7 +120,7 @@ final class CopyFormat {
                 "deleted");
     }
 
-    /** Stands for the events that all sources had at the time of a position. Their copies may be missing. */
+    /** The notice that copies may be missing for the events that any source had at the time of a position. */
     NewEvent ofAllSources(Position through) {
         return notice("{", Position.ZERO, through, Gap.Reason.EXPIRED.text());
     }

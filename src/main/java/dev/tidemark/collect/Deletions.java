@@ -18,7 +18,7 @@ import java.util.function.Supplier;
 
 /** The sources whose deletions wait for one collection. Each gets its last copies, or else a notice. On the collector's loop. */
 final class Deletions {
-    /** Time for the copies, and further time for the notice. */
+    /** Longest wait for the copies. The wait for the notice, {@link #NOTICE_MS}, follows. */
     private static final long COPY_MS = 2_000;
 
     private static final long NOTICE_MS = 3_000;
@@ -71,14 +71,17 @@ final class Deletions {
         Optional.ofNullable(waiting.get(source)).ifPresent(Promise::tryComplete);
     }
 
-    /** Notes a source that went with uncopied events. Its deletion may have begun before the collection did. */
+    /**
+     * Records that a source was deleted with uncopied events. Its deletion may have begun before the collection was
+     * created.
+     */
     void missed(KeeperStream source) {
         if (!noticed.remove(source)) {
             late.add(source);
         }
     }
 
-    /** True while a source is gone, and no notice tells that yet. */
+    /** True while a source is deleted, and no notice reports that yet. */
     boolean owesNotice() {
         return late.stream().anyMatch(KeeperStream::isDeleted);
     }

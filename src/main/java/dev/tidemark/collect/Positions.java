@@ -6,7 +6,7 @@ import java.nio.LongBuffer;
 
 /** The last copied position of each source, by generation. A hash table without objects, because there may be millions. One thread. */
 final class Positions {
-    /** Generation, and both parts of the position. No generation is 0. */
+    /** Longs for each entry: the generation, and both parts of the position. No generation is 0. */
     static final int LONGS = 3;
 
     private long[] slots = new long[16 * LONGS];
@@ -46,7 +46,7 @@ final class Positions {
         return at;
     }
 
-    /** {@link Position#ZERO} for an unknown source. */
+    /** A source's position; {@link Position#ZERO} for an unknown source. */
     Position of(Generation source) {
         int at = find(source.number());
         return slots[at] == 0 ? Position.ZERO : new Position(slots[at + 1], slots[at + 2]);
@@ -56,7 +56,7 @@ final class Positions {
         raise(source.number(), to.ms(), to.seq());
     }
 
-    /** @param entries as {@link #copy} gives them */
+    /** @param entries as {@link #copy} returns them */
     void raise(LongBuffer entries) {
         while (entries.remaining() >= LONGS) {
             raise(entries.get(), entries.get(), entries.get());

@@ -47,7 +47,9 @@ public final class ShardCollections implements Copying {
                 .forEach(this::collectionChanged);
     }
 
-    /** Comes before {@link #begin} in a cluster, where the members of a collection keep in step. */
+    /**
+     * Wraps the appends of copies. A cluster calls this before {@link #begin}, to keep a collection's members in step.
+     */
     public void appendThrough(UnaryOperator<Appends> members) {
         appends = members.apply(appends);
     }
@@ -63,14 +65,17 @@ public final class ShardCollections implements Copying {
         }
     }
 
-    /** No append follows. */
+    /** Ends all collectors, and refuses further appends. */
     public void stop() {
         obstacle = "the server is stopping";
         isStopped = true;
         collectors.forEach(Collector::end);
     }
 
-    /** Positions count for one shard's sources, so a collection can't go on with another number of shards. */
+    /**
+     * True if a collection has a member for each shard. Positions cover one shard's sources, so a collection can't
+     * continue with another number of shards.
+     */
     private boolean fits(KeeperStream collection) {
         return collection.settings().spread() == shards;
     }

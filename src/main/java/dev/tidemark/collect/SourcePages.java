@@ -25,7 +25,7 @@ import org.jspecify.annotations.Nullable;
 /** Reads the sources of a backlog, one page of each at a time, and keeps the copies until they are appended. On the collector's loop. */
 final class SourcePages {
     private static final int READS_MAX = 64;
-    /** Sources that are looked at before the event loop can do other work. */
+    /** Number of sources that are checked before the event loop can do other work. */
     private static final int TURN_MAX = 256;
 
     private static final int BATCH_EVENTS = 4_096;
@@ -113,7 +113,10 @@ final class SourcePages {
         wake.run();
     }
 
-    /** The end of the final events. A closed stream that isn't idle and whole may have more in Redis than in its archive. */
+    /**
+     * The end of a source's events. Opens a closed stream unless its archive is known to have the end, because Redis
+     * may have more events.
+     */
     private Future<Position> endOf(KeeperStream source) {
         StreamSnapshot snapshot = source.snapshot();
         if (snapshot.isOpen()) {
@@ -163,7 +166,7 @@ final class SourcePages {
         held.hold(readyBytes);
     }
 
-    /** The pages of the next append. Each must lead to a call of {@link #ended}. */
+    /** The pages of the next append. The caller must call {@link #ended} for each. */
     List<Page> takeBatch(Copies copies) {
         List<Page> batch = new ArrayList<>();
         long bytes = 0;
@@ -182,7 +185,7 @@ final class SourcePages {
         return batch;
     }
 
-    /** One event of each page in turn, so that the workers of a group get many keys. */
+    /** Takes one event of each page in rotation, so that the workers of a group get many different keys. */
     static List<NewEvent> interleaved(List<Page> batch) {
         List<NewEvent> events = new ArrayList<>();
         Deque<Iterator<NewEvent>> turns = new ArrayDeque<>();
@@ -196,7 +199,11 @@ final class SourcePages {
         return events;
     }
 
-    /** @param stored has the page's copies; null if that isn't known */
+    /**
+     * Finishes a page.
+     *
+     * @param stored the copies, if the page is known to be appended; otherwise null
+     */
     void ended(Page page, @Nullable Copies stored) {
         if (stored != null && (!page.source.isDeleted() || page.source.isRenewed())) {
             stored.positions.raise(page.source.id().generation(), page.through);

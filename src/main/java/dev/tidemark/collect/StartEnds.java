@@ -7,14 +7,14 @@ import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The ends that the sources' archives had at this start. After a restore, these are their ends in the backup. A collection that has lost its
- * positions goes on from there. Any thread.
+ * The ends that the sources' archives had at this start. After a restore, these are their ends in the backup. A
+ * collection that has lost its positions continues from there. Any thread.
  */
 final class StartEnds {
     /** The position after each end, so that an empty source has an entry too. Null once nobody needs them. */
     private volatile @Nullable Positions ends = new Positions();
 
-    /** Called when a source opens, and so before it archives a new event. */
+    /** Records a source's end. Called when the source opens, and so before it archives a new event. */
     void note(KeeperStream source) {
         Positions known = ends;
         if (known != null && isOpen(source)) {
@@ -45,7 +45,10 @@ final class StartEnds {
                 .anyMatch(stripe -> source.snapshot(stripe).isOpen());
     }
 
-    /** An adopted stream opens with its archive alone. Any other may open with a loss at its end, which still needs its notice. */
+    /**
+     * The end of an open source's archive. An adopted stream opens with its archive alone. Any other may open with a
+     * loss at its end, which still needs its notice.
+     */
     private static Position archived(KeeperStream source) {
         if (source.id().generation().isAdopted()) {
             return source.newestKnown();

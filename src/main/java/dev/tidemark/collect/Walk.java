@@ -6,7 +6,10 @@ import java.util.List;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
-/** Puts all sources of a shard into a backlog, a few at a time, whenever that asks for it. On the collector's loop. */
+/**
+ * Puts all sources of a shard into a backlog, a few at a time, whenever the backlog requests a walk. On the collector's
+ * loop.
+ */
 final class Walk {
     private static final int NAMES_AT_ONCE = 256;
 
@@ -22,7 +25,10 @@ final class Walk {
         this.backlog = backlog;
     }
 
-    /** True if a step was made. A walk begins without waiting for the unreadable sources of the last one. */
+    /**
+     * Adds the next sources to the backlog; false if there is no walk to continue. A walk begins without waiting for
+     * the unreadable sources of the last one.
+     */
     boolean step(Set<StreamName> unreadable) {
         if (after == null && backlog.beginWalk(unreadable)) {
             after = "";
@@ -44,7 +50,7 @@ final class Walk {
         return true;
     }
 
-    /** False while the walk's last sources still wait. Those that can't be read don't hold up the others. */
+    /** False while many of the walk's sources still wait. Unreadable sources don't hold up the others. */
     boolean hasRoom(int unreadable) {
         return backlog.walked() - unreadable <= NAMES_AT_ONCE;
     }

@@ -1,7 +1,7 @@
 /**
  * Collections: streams into which a shard copies all its streams with a prefix.
  *
- * <p><b>The copies themselves prove each source's position.</b> A source is due while its end lies above its last copy,
+ * <p><b>The copies themselves show each source's position.</b> A source is due while its end lies above its last copy,
  * so backfill, recovery and normal work are one loop. Checkpoints only shorten the start, and allow pruning.
  *
  * <p><b>Ids of two streams are never compared as times</b>, because adopted and imported ids needn't be times. Without

@@ -16,7 +16,7 @@ import java.security.SignatureException;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The files with which a server proves who it is, all in PEM form.
+ * The files with which a server authenticates itself, all in PEM form.
  *
  * @param clientCa authority whose certificates clients must show; null if they need none
  */
@@ -25,7 +25,7 @@ public record Certificates(
     /** Longest TLS handshake. Short, because a connection counts only after it. */
     private static final int HANDSHAKE_SECONDS = 3;
 
-    /** Lets a server that has no other TLS options speak TLS only. */
+    /** Enables TLS on a server that has no other TLS options. */
     public void apply(NetServerOptions server) {
         ServerSSLOptions options = options();
         if (OpenSSLEngineOptions.isAvailable()) {

@@ -6,15 +6,15 @@ import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 
 /**
- * Limits for each client, so that one can't take what others need. A client is a token, or an address where there are no tokens. Any
- * thread.
+ * Limits for each client, so that one can't use up the resources of others. A client is a token, or an address where
+ * there are no tokens. Any thread.
  */
 public final class ClientLimits {
     /** No limit for bytes. */
     public static final long NONE = Long.MAX_VALUE;
 
     private static final long SECOND_NS = 1_000_000_000;
-    /** Number of clients at which those are forgotten that owe nothing. */
+    /** Number of tracked clients above which those are forgotten that owe no bytes. */
     private static final int CLIENTS_MAX = 10_000;
 
     /** The one limit that all clients of a stream share. */
@@ -27,7 +27,7 @@ public final class ClientLimits {
     /** Time at which a client has paid for all its bytes, at the speed that is allowed. */
     private final Map<String, Long> paidNs = new ConcurrentHashMap<>();
 
-    /** @param bytesPerSecond bytes of requests and answers; {@link #NONE} for no limit */
+    /** @param bytesPerSecond bytes of requests and responses; {@link #NONE} for no limit */
     public ClientLimits(int subscriptionsMax, long bytesPerSecond, Clock clock) {
         this(subscriptionsMax, bytesPerSecond, new FilterLimit(FilterLimit.DEFAULT), clock);
     }
@@ -41,7 +41,7 @@ public final class ClientLimits {
 
     // ---- subscriptions
 
-    /** Counts a subscription. {@link #unsubscribe} takes it back. */
+    /** Counts a subscription, until {@link #unsubscribe}. */
     public void subscribe(String client) {
         if (subscriptions.merge(client, 1, Integer::sum) > subscriptionsMax) {
             unsubscribe(client);
@@ -78,7 +78,7 @@ public final class ClientLimits {
         }
     }
 
-    /** Counts the bytes of a request and its answer. */
+    /** Counts the bytes of a request and its response. */
     public void used(String client, long bytes) {
         long nowNs = clock.monotonicNs();
         if (paidNs.size() > CLIENTS_MAX) {

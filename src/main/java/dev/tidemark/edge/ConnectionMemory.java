@@ -13,27 +13,31 @@ import java.util.Set;
 import java.util.function.LongSupplier;
 
 /**
- * The memory that all connections together take for waiting bytes: answers that clients haven't taken, and requests that wait behind them.
- * Each connection has a {@link Share}.
+ * Limits the memory that all connections together use for waiting bytes: responses that clients haven't read, and
+ * requests that wait for these. Each connection has a {@link Share}.
  *
- * <p>When half of the memory is taken, answers are written in smaller pieces, and less may wait for each client. So many slow clients find
- * room. Bytes above a quarter count in the {@link ClientMemory}, so that reads wait, and near the limit followers wait too.
+ * <p>When half of the memory is used, responses are written in smaller pieces, and less may wait for each client. So
+ * many slow clients find room. Bytes above a quarter count in the {@link ClientMemory}, so that reads wait; near the
+ * limit, followers wait too.
  *
- * <p>If all of it is taken nevertheless, a connection is cut off: the one with the most bytes for the longest time without progress (bytes times
- * the time for which they have stood still). A follower can resume with its cursor, but gets no close frame, because that would have to
- * wait behind the very bytes that must go. The bytes are free when the event loop of the connection has closed it. New answers that need
- * memory faster than that are cut off at once.
+ * <p>If all memory is used nevertheless, a connection is cut off: the one with the highest product of bytes and time
+ * without progress. A follower can resume with its cursor, but gets no close frame, because that frame would have to
+ * wait for the bytes that must be freed. The bytes are free once the connection's event loop has closed the connection.
+ * New responses that need memory faster than that are cut off at once.
  *
- * <p>Any thread. The lock is taken only for clients that leave something waiting.
+ * <p>Any thread. The lock is taken only for clients with waiting bytes.
  */
 public final class ConnectionMemory {
-    /** Size of one piece of a large answer. */
+    /** Size of one piece of a large response. */
     private static final int PIECE_BYTES = 256 << 10;
     /** Greatest number of bytes that wait for one client, not counting the piece that went over this limit. */
     private static final int WAITING_BYTES_MAX = 512 << 10;
     /** Size of a piece, and limit for one client, while memory is scarce. */
     private static final int SCARCE_BYTES_MAX = 32 << 10;
-    /** Divisor for the memory: if more than this part is still to be given back, a connection that asks for more is cut off, too. */
+    /**
+     * Divisor for the memory: if more than this part is still to be released, a connection that asks for more is cut
+     * off, too.
+     */
     private static final int LEAVING_PART = 4;
     /** Smallest change of a share that is counted. */
     private static final int STEP_BYTES = 16 << 10;
@@ -84,7 +88,7 @@ public final class ConnectionMemory {
         return scarce;
     }
 
-    /** Size that a piece of an answer may have now. */
+    /** Size that a piece of a response may have now. */
     public int pieceBytes() {
         return scarce ? SCARCE_BYTES_MAX : PIECE_BYTES;
     }
@@ -97,7 +101,7 @@ public final class ConnectionMemory {
     /**
      * Makes the share of a connection that holds nothing yet.
      *
-     * @param cut cuts the connection off; called at most once, on any thread, which must not be held up
+     * @param cut cuts the connection off; called at most once, on any thread; must not block
      */
     Share share(Runnable cut) {
         return new Share(cut);

@@ -11,12 +11,12 @@ import java.util.Map;
 import java.util.concurrent.atomic.AtomicInteger;
 
 /**
- * The connections of all edges together. When there are too many, a new one takes the place of an unused one. The unused one is chosen by unused
- * time, multiplied by the number of connections from the same address. So a client with many connections loses them first, and the others
- * still get in. Any thread.
+ * The connections of all edges together. When there are too many, a new one replaces an unused one. The unused one is
+ * chosen by unused time, multiplied by the number of connections from the same address. So a client with many
+ * connections loses them first, and the others still get in. Any thread.
  */
 public final class Connections {
-    /** One in so many unused connections is closed at the same time, because choosing means looking at all of them. */
+    /** One in so many unused connections is closed at the same time, because choosing means scanning all of them. */
     private static final int UNUSED_PART = 32;
 
     public final ConnectionMemory memory;

@@ -5,7 +5,9 @@ import dev.tidemark.event.id.StreamName;
 import java.util.HashMap;
 import java.util.Map;
 
-/** Limits the different filters among the followers of each stream, because each one looks at every event. Any thread. */
+/**
+ * Limits the different filters among the followers of each stream, because each filter tests every event. Any thread.
+ */
 public final class FilterLimit {
     public static final int DEFAULT = 256;
 
@@ -17,7 +19,7 @@ public final class FilterLimit {
         this.max = max;
     }
 
-    /** Counts a follower. {@link #leave} takes it back. */
+    /** Counts a follower, until {@link #leave}. */
     public synchronized void join(StreamName name, String filter) {
         Map<String, Integer> filters = followers.computeIfAbsent(name, first -> new HashMap<>());
         if (filters.size() >= max && !filters.containsKey(filter)) {

@@ -10,9 +10,10 @@ import java.nio.channels.WritableByteChannel;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Writes answers to a client that has closed its sending side. Netty's epoll transport (4.2.20 to 4.2.22) takes such a socket out of epoll
- * for good, and then fails at the first write that the operating system can't take whole. So this class writes the waiting bytes itself,
- * and tries again by a timer if the client takes them slowly. Owned by the connection's event loop.
+ * Writes responses to a client that has closed its sending side. Netty's epoll transport (4.2.20 to 4.2.22) takes such
+ * a socket out of epoll for good, and then fails at the first write that the operating system can't take whole. So this
+ * class writes the waiting bytes itself, and tries again by a timer if the client reads them slowly. Owned by the
+ * connection's event loop.
  */
 final class HalfClosedOutput implements WritableByteChannel {
     private static final long AGAIN_MS_MAX = 100;
@@ -21,7 +22,10 @@ final class HalfClosedOutput implements WritableByteChannel {
     private final FileDescriptor socket;
     private boolean writing;
     private boolean againIsDue;
-    /** Pause before the next try. Doubles while the client takes nothing, so that many clients that don't read cost nothing. */
+    /**
+     * Pause before the next try. Doubles while the client reads nothing, so that many clients that don't read cost
+     * nothing.
+     */
     private long againMs = 1;
 
     HalfClosedOutput(Channel channel, FileDescriptor socket) {
@@ -36,7 +40,7 @@ final class HalfClosedOutput implements WritableByteChannel {
             return;
         }
         waiting.addFlush();
-        // A listener that hears of new room may write and flush at once, from within write.
+        // A listener that is notified of new room may write and flush at once, from within write.
         if (!writing) {
             writing = true;
             try {

@@ -27,19 +27,28 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Bounds the output of a connection by one rule: while a client doesn't take its answers, nothing new of this client is begun. That is
- * enough, because all output begins with something that the client has sent: answers to requests, pongs, complaints about messages.
+ * Applies back-pressure to a connection by one rule: while a client doesn't read its responses, none of its new
+ * requests begins. That bounds the output, because all output is caused by the client's input: responses to requests,
+ * pongs, errors about messages.
  *
- * <p>The decoders ask before each request or frame. On "no" the bytes stay undecoded, and reading stops. Both go on when the client has
- * taken enough, or when the request under way is answered. This handler stands in front of the decoder, also on a WebSocket.
+ * <p>The decoders ask this class before each request or frame. If refused, the bytes stay undecoded, and reading stops.
+ * Both resume when the client has read enough, or when the request in progress has its response. This handler comes
+ * before the decoder in the pipeline, also on a WebSocket.
  *
- * <p>This class also bounds a client's turn on the event loop. After one request, or after {@link #STEPS_A_TURN} frames or pieces of a
- * body, the other clients come first. A turn has only one request, because the size of an answer says nothing about the work behind it.
+ * <p>This class also bounds a client's time slice on the event loop. After one request, or after {@link #STEPS_A_TURN}
+ * frames or pieces of a body, the other clients come first. A time slice has only one request, because the size of a
+ * response says nothing about the work that it takes.
  */
 public final class Intake extends ChannelDuplexHandler {
-    /** Steps of decoding in one turn. Ordinary clients need fewer for one read, the smallest possible pieces would need thousands. */
+    /**
+     * Steps of decoding in one time slice. Ordinary clients need fewer for one read; the smallest possible pieces would
+     * need thousands.
+     */
     static final int STEPS_A_TURN = 64;
-    /** Number of bytes that are read of a body that waits for room. They prove that the body comes, and isn't only announced. */
+    /**
+     * Number of bytes that are read of a body that waits for room. They show that the body is being sent, and isn't
+     * only announced.
+     */
     private static final int PROOF_BYTES = 256 << 10;
 
     /** Limit for bytes that the operating system holds for a client and can't send yet. */
@@ -55,7 +64,7 @@ public final class Intake extends ChannelDuplexHandler {
     private final Lease response;
     private final StallWatch stall;
     private @Nullable ChannelHandlerContext context;
-    /** True if a handler encrypts the output, which takes nothing but bytes. */
+    /** True if a TLS handler encrypts the output. That handler accepts only byte buffers. */
     private boolean encrypts;
 
     /** True if the decoder has left bytes to decode later. */
@@ -67,12 +76,14 @@ public final class Intake extends ChannelDuplexHandler {
     /** Writes in place of Netty after the input has ended, where that is necessary. */
     private @Nullable HalfClosedOutput halfClosed;
 
-    /** Shows that a client takes its output, also if that is refilled at once. */
+    /**
+     * Number of changes of writability. Shows that a client reads its output, even if the buffer is refilled at once.
+     */
     int writabilityChanges;
 
     private boolean turnIsDue;
     private boolean requestBegun;
-    /** Steps of decoding in this turn. */
+    /** Steps of decoding in this time slice. */
     private int steps;
     /** True if there is no room yet for the body of the request under way. */
     private boolean bodyWaits;
@@ -80,7 +91,7 @@ public final class Intake extends ChannelDuplexHandler {
     private int proofBytes;
 
     private int undecodedBytes;
-    /** Events on the heap that the answer under way keeps. */
+    /** Bytes of events on the heap that the response in progress keeps. */
     private long keptBytes;
     /** Time for which the request under way has waited for room. It may need many pages before its first byte. */
     private long waitedNs;
@@ -98,14 +109,17 @@ public final class Intake extends ChannelDuplexHandler {
         channel.config().setMessageSizeEstimator(HeapOutput.ESTIMATOR);
     }
 
-    /** Takes the place in front of the decoders. From now on, nothing new is begun for a client that doesn't take its answers. */
+    /**
+     * Inserts this handler before the decoders. From now on, nothing new begins for a client that doesn't read its
+     * responses.
+     */
     public void install() {
         ChannelConfig config = channel.config();
-        // After each piece, a connection that sends without end gives way to the others.
+        // After each piece, a connection that sends without end yields to the others.
         config.setRecvByteBufAllocator(new AdaptiveRecvByteBufAllocator().maxMessagesPerRead(1));
         ChannelPipeline pipeline = channel.pipeline();
         SslHandler tls = pipeline.get(SslHandler.class);
-        // A client may close its sending side and still wait for an answer. TLS can't do that.
+        // A client may close its sending side and still wait for a response. TLS can't do that.
         config.setOption(ChannelOption.ALLOW_HALF_CLOSURE, tls == null);
         // Bytes that a client doesn't take should wait here, where they are counted, and not in the kernel.
         config.setOption(EpollChannelOption.TCP_NOTSENT_LOWAT, UNSENT_BYTES_MAX);
@@ -202,7 +216,7 @@ public final class Intake extends ChannelDuplexHandler {
         return waiting == null ? 0 : waiting.totalPendingWriteBytes();
     }
 
-    /** Counts the bytes that the answer under way keeps on the heap until the client takes them. */
+    /** Counts the bytes that the response in progress keeps on the heap until the client reads them. */
     public void keepsEvents(long bytes) {
         keptBytes = bytes;
         waitsOnHeap(0);
@@ -214,7 +228,8 @@ public final class Intake extends ChannelDuplexHandler {
     }
 
     /**
-     * Reads a page of the response when there is room for it. The result's handler must count what it {@link #keepsEvents keeps}.
+     * Reads a page of the response once memory has room. The caller must count the events that it keeps, with {@link
+     * #keepsEvents}.
      *
      * @param begun true if the client has got a part of the response, so that it can't be refused
      */
@@ -242,7 +257,9 @@ public final class Intake extends ChannelDuplexHandler {
         response.hold(channel.isActive() ? keptBytes + heapBytes : 0);
     }
 
-    /** Counts the bytes that wait now. Called from time to time, too, because nobody reports when the client takes a part. */
+    /**
+     * Counts the bytes that wait now. Called periodically too, because nothing reports when the client reads a part.
+     */
     public void count() {
         long waiting = waitingBytes();
         share.holds(channel.isActive() ? Math.max(0, waiting - heapBytes) + undecodedBytes : 0);
@@ -277,7 +294,7 @@ public final class Intake extends ChannelDuplexHandler {
         return admitted;
     }
 
-    /** True if a piece of a body may be decoded. A body gives way to other clients, and waits for room. */
+    /** True if a piece of a body may be decoded. A body yields to other clients, and waits for room. */
     public boolean admitsBody(ByteBuf in) {
         proofBytes = in.readableBytes();
         return admits(!bodyWaits, steps >= STEPS_A_TURN, in);
@@ -312,16 +329,16 @@ public final class Intake extends ChannelDuplexHandler {
         }
     }
 
-    /** True if enough has come of the body that waits to prove that the client sends it. */
+    /** True if enough of the waiting body has arrived to show that the client sends it. */
     public boolean bodyComes(long length) {
         return proofBytes >= Math.min(length, PROOF_BYTES);
     }
 
-    // ---- turns
+    // ---- time slices
 
     /**
-     * Lets the decoder look at the bytes that it has left, if any. This takes a new turn of the event loop, so that a client with thousands
-     * of requests at once shares the loop with the others.
+     * Lets the decoder continue with the bytes that it has left, if any. This happens in a later iteration of the event
+     * loop, so that a client with thousands of pipelined requests shares the loop with the others.
      */
     public void goOn() {
         ChannelHandlerContext known = context;
@@ -339,8 +356,8 @@ public final class Intake extends ChannelDuplexHandler {
         held = false;
         known.fireChannelRead(Unpooled.EMPTY_BUFFER);
         if (!held) {
-            // Switch reading on before Vert.x hears of the end of this read, because Vert.x may want to stop reading
-            // for reasons of its own.
+            // Switch reading on before Vert.x is notified of the end of this read, because Vert.x may want to stop
+            // reading for reasons of its own.
             if (stopped) {
                 stopped = false;
                 channel.config().setAutoRead(true);
@@ -393,7 +410,10 @@ public final class Intake extends ChannelDuplexHandler {
         tellInputEnd(here);
     }
 
-    /** Reports the end of the input when the decoder has nothing left. Before that, the decoder would throw away what it has left. */
+    /**
+     * Reports the end of the input when the decoder has nothing left. Before that, the decoder would discard its
+     * remaining bytes.
+     */
     private void tellInputEnd(ChannelHandlerContext here) {
         if (inputEnded && !held) {
             here.fireUserEventTriggered(ChannelInputShutdownEvent.INSTANCE);

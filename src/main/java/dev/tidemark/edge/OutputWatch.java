@@ -3,26 +3,26 @@ package dev.tidemark.edge;
 import io.netty.channel.Channel;
 import org.jspecify.annotations.Nullable;
 
-/** Watches whether a client takes what is written to it. Owned by the connection's event loop. */
+/** Detects a client that doesn't read its output, or is gone. Owned by the connection's event loop. */
 public final class OutputWatch {
-    /** Time for which a client may take too little, as a multiple of the time in which it must answer a ping. */
+    /** Time for which a client may read too little, as a multiple of the time in which it must respond to a ping. */
     private static final int STALL_PONGS = 15;
 
     private final Channel channel;
     private final Intake intake;
     private final long pingMs;
     private final long pongMs;
-    /** Time since when too much has waited for the client; 0 if that isn't so. */
+    /** Time since which too much output has waited for the client; otherwise 0. */
     private long fullSinceNs;
 
-    /** The intake's count at that time. */
+    /** The number of changes of writability at {@link #fullSinceNs}. */
     private int writabilityChanges;
 
     private @Nullable TcpLiveness pulse;
 
     /**
-     * @param pingMs time between two looks at the client's machine, times 8
-     * @param pongMs time without any answer after which the client's machine is lost
+     * @param pingMs eight times the interval of checks of the client's machine
+     * @param pongMs time without any response after which the client's machine is lost
      */
     public OutputWatch(Intake intake, long pingMs, long pongMs) {
         this.channel = intake.channel;
@@ -31,20 +31,23 @@ public final class OutputWatch {
         this.pongMs = pongMs;
     }
 
-    /** Time for which a client may take too little of its answer. Then the client is cut off, even if it is still there. */
+    /**
+     * Time for which a client may read too little of its response. After that the client is cut off, even if it is
+     * still reachable.
+     */
     public static long stallMs(long pongMs) {
         return STALL_PONGS * pongMs;
     }
 
-    /** True if too much waited for the client at the last look. */
+    /** True if too much waited for the client at the last check. */
     public boolean isFull() {
         return fullSinceNs != 0;
     }
 
     /**
-     * True if the client takes too little of what waits for it, or is gone.
+     * True if the client reads too little of its waiting output, or is gone.
      *
-     * @param answering true if an answer is under way
+     * @param answering true if a response is in progress
      * @param mustRead false for a client that may read as slowly as it likes
      */
     public boolean isStuck(boolean answering, boolean mustRead, long nowNs) {

@@ -17,7 +17,7 @@ public final class RefusalLog {
     private static final Logger LOG = LoggerFactory.getLogger(RefusalLog.class);
     private static final long SECOND_NS = 1_000_000_000L;
     private static final long QUIET_NS_MIN = 5 * SECOND_NS;
-    /** Also the time after which a cause that returns begins with the shortest quiet time. */
+    /** Longest quiet time. A cause that returns after this long begins again with the shortest quiet time. */
     private static final long QUIET_NS_MAX = 600 * SECOND_NS;
 
     private static final long LOOK_MS = 1_000;
@@ -48,7 +48,7 @@ public final class RefusalLog {
         this.timer = timer;
     }
 
-    /** Takes the failure of an append. The sender's own mistakes don't count. */
+    /** Records the failure of an append. The sender's own mistakes don't count. */
     public void appendFailed(Throwable failure) {
         if (failure instanceof Problem problem && problem.kind().retryable()) {
             refused(RefusalCause.of(problem), "appends", problem.detail());

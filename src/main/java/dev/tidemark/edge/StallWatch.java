@@ -6,7 +6,7 @@ import io.netty.channel.ChannelOutboundBuffer;
 import io.netty.channel.epoll.EpollSocketChannel;
 import org.jspecify.annotations.Nullable;
 
-/** Tells a client that has stopped reading from one that reads slowly. Owned by the connection's event loop. */
+/** Distinguishes a client that has stopped reading from one that reads slowly. Owned by the connection's event loop. */
 final class StallWatch {
     /** Time without a byte after which a client has stopped. TCP shows a slow reader's progress only in steps. */
     private static final long STALL_MS = 10_000;
@@ -14,7 +14,7 @@ final class StallWatch {
     private final Channel channel;
     private final Clock clock;
 
-    /** The oldest unsent message at the last look, and the bytes that were sent of it. */
+    /** The oldest unsent message at the last check, and the bytes that were sent of it. */
     private @Nullable Object message;
 
     private long sentBytes;
@@ -25,7 +25,7 @@ final class StallWatch {
         this.clock = clock;
     }
 
-    /** True if output waits, and none has left for a long time. Must be asked several times within that time. */
+    /** True if output waits, and none has left for a long time. Must be called several times within that time. */
     boolean isStalled() {
         ChannelOutboundBuffer output = channel.unsafe().outboundBuffer();
         Object oldest = output == null ? null : output.current();

@@ -6,11 +6,11 @@ import io.netty.channel.epoll.EpollTcpInfo;
 import java.util.function.BooleanSupplier;
 
 /**
- * Tells whether the machine at the other end of a connection still answers, as the operating system sees it. A peer that is there but takes
- * nothing answers TCP's probes. A peer that is gone or cut off doesn't. Writes and pings would show that too late: a write only fails after
- * many minutes, and a ping waits behind earlier output.
+ * Checks whether the machine at the other end of a connection still responds, as the operating system sees it. A peer
+ * that is reachable but reads nothing responds to TCP's probes; a peer that is gone or cut off doesn't. Writes and
+ * pings would show that too late: a write only fails after many minutes, and a ping waits for earlier output.
  *
- * <p>Without the native transport nothing is known, and the peer counts as there.
+ * <p>Without the native transport nothing is known, and the peer counts as reachable.
  */
 public final class TcpLiveness {
     private final BooleanSupplier unanswered;
@@ -21,9 +21,9 @@ public final class TcpLiveness {
     private long silentSinceNs;
 
     /**
-     * @param unanswered true if something was sent to the peer more than once and has no answer yet
-     * @param lookMs time between two looks
-     * @param lostMs time without any answer after which a peer is lost
+     * @param unanswered true if something was sent to the peer more than once and has no response yet
+     * @param lookMs time between two checks
+     * @param lostMs time without any response after which a peer is lost
      */
     TcpLiveness(BooleanSupplier unanswered, long lookMs, long lostMs, long nowNs) {
         this.unanswered = unanswered;
@@ -33,10 +33,10 @@ public final class TcpLiveness {
     }
 
     /**
-     * Watches the machine behind a channel.
+     * Watches the peer of a channel.
      *
-     * @param pingMs time between two looks, times 8
-     * @param lostMs time without any answer after which the machine is lost
+     * @param pingMs eight times the interval of checks
+     * @param lostMs time without any response after which the machine is lost
      */
     public static TcpLiveness of(Channel channel, long pingMs, long lostMs, long nowNs) {
         BooleanSupplier unanswered = () -> channel instanceof EpollSocketChannel socket && isUnanswered(socket);
@@ -48,7 +48,7 @@ public final class TcpLiveness {
         return info.retransmits() > 0 || info.probes() > 0;
     }
 
-    /** Looks at the peer if it is time to. True if the peer has answered nothing for too long. */
+    /** Checks the peer if a check is due. True if the peer hasn't responded for too long. */
     public boolean isLost(long nowNs) {
         if (nowNs - lookedNs < lookNs) {
             return false;

@@ -1,4 +1,4 @@
-/** Connections of clients, whatever protocol they speak: how many there are, what they may take, and certificates. */
+/** Connections of clients, whatever their protocol: limits on their number and their memory, and certificates. */
 @NullMarked
 @CheckReturnValue
 package dev.tidemark.edge;

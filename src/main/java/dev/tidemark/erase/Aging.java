@@ -19,13 +19,16 @@ import java.util.function.Function;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Erases by {@code event_max_age}, and by a {@link LateLimit}, in the streams that are awake. An idle one wakes when its oldest event is due. */
+/**
+ * Erases events by {@code event_max_age}, and by a {@link LateLimit}, in the streams that are awake. An idle stream
+ * wakes when its oldest event is due.
+ */
 public final class Aging {
     private static final Logger LOG = LoggerFactory.getLogger(Aging.class);
     private final ErasePorts ports;
     private final Hiding hiding;
     private final RemovalLog removals;
-    /** Each with the time before which it had no event at the last look. Guarded by itself. */
+    /** The streams to check, each with the time before which it had no event at the last check. Guarded by itself. */
     private final Map<KeeperStream, Long> watched = new LinkedHashMap<>();
 
     /** The late limits whose events aren't erased yet. */
@@ -48,7 +51,7 @@ public final class Aging {
         this.heads = heads;
     }
 
-    /** Tells of a stream that has woken, or has another record or archive. Any thread. */
+    /** Records that a stream has woken, or has another record or archive. Any thread. */
     public void changed(KeeperStream stream) {
         if (isOfInterest(stream)) {
             synchronized (watched) {
@@ -57,7 +60,7 @@ public final class Aging {
         }
     }
 
-    /** Erases the events of a {@link LateLimit} with the next beat. Any thread. */
+    /** Erases the events of a {@link LateLimit} at the next tick. Any thread. */
     public void erase(KeeperStream stream, LateLimit late) {
         if (late.through().equals(Position.ZERO)) {
             overdue.remove(stream);
@@ -78,7 +81,7 @@ public final class Aging {
         return horizon.stamp() > 0 && horizon.next().equals(Position.ZERO);
     }
 
-    /** One call at a time. */
+    /** Erases the events that are due. One call at a time. */
     public Future<?> beat() {
         long nowMs = ports.clock().retentionMs();
         List<KeeperStream> due;
@@ -151,7 +154,10 @@ public final class Aging {
                                 cause, stream.name(), stream.erasure().horizon().events() - before)));
     }
 
-    /** A horizon counts the events of pruned files too, and these may reach beyond it. Never fails. */
+    /**
+     * Number of events that are erased or pruned so far. A horizon counts the events of pruned files too, and these may
+     * reach beyond the horizon. Never fails.
+     */
     private Future<Long> goneSoFar(KeeperStream stream) {
         Erasure.Horizon horizon = stream.erasure().horizon();
         Seam seam = ports.reads().knownSeam(stream);
@@ -166,7 +172,10 @@ public final class Aging {
                 : Future.succeededFuture(horizon.events());
     }
 
-    /** Groups run at the head, which may have nothing to erase itself. No beat waits for a head, and the next one repeats a failed report. */
+    /**
+     * Reports a member's horizon to its head, where the groups run; the head may have nothing to erase itself. No tick
+     * waits for a head, and the next tick repeats a failed report.
+     */
     private void report(KeeperStream stream) {
         Membership member = stream.membership();
         Position horizon = stream.erasure().through();
@@ -181,7 +190,7 @@ public final class Aging {
         }
     }
 
-    /** Empty if the last beat has gone well. Any thread. */
+    /** The failure of the last tick; empty if there was none. Any thread. */
     public String warning() {
         return warning;
     }

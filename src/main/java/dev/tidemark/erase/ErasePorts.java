@@ -15,7 +15,7 @@ import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The things that erasing needs of its shard.
+ * The parts of a shard that erasing uses.
  *
  * @param keep completes when the events up to a position would outlive a loss of Redis
  * @param places null for an interim owner

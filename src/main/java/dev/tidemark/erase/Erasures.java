@@ -20,14 +20,18 @@ import java.util.stream.IntStream;
 
 /** Erases events of any stream for a client. Each member of a spread stream erases its own. Any event loop. */
 public final class Erasures {
-    /** @param collections the names of those that keep their copies */
+    /**
+     * The stream's state after an erasure.
+     *
+     * @param collections the names of the collections that keep their copies
+     */
     public record Result(Seam seam, List<String> collections) {}
 
     private final BiFunction<StreamName, Integer, EraseCalls> members;
     private final Reads reads;
     private final FoldRequests folds;
 
-    /** @param members gives the shard of a member; that of member 0 has every other stream */
+    /** @param members returns the shard of a member; a stream that isn't spread counts as member 0 */
     public Erasures(BiFunction<StreamName, Integer, EraseCalls> members, Reads reads, FoldRequests folds) {
         this.members = members;
         this.reads = reads;

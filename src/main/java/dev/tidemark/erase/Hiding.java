@@ -19,7 +19,10 @@ import io.vertx.core.Future;
 import java.util.function.Function;
 import java.util.function.UnaryOperator;
 
-/** Puts erasures into the records of a shard's streams, where all readers find them. Only kept events are erased. Any event loop. */
+/**
+ * Writes erasures to the records of a shard's streams, where all readers find them. An event is archived before it is
+ * erased. Any event loop.
+ */
 public final class Hiding implements EraseCalls {
     private static final int SINGLES_MAX = 10_000;
     private static final int SHARD_SINGLES_MAX = 1_000_000;
@@ -31,7 +34,7 @@ public final class Hiding implements EraseCalls {
     private final SharedWrites writes;
     private final Function<byte[], String> proofOf;
 
-    /** @param proofOf gives the source's cursor in the payload of a collection's copy */
+    /** @param proofOf returns the source's cursor in the payload of a collection's copy */
     public Hiding(ErasePorts ports, Sweeper sweeper, Function<byte[], String> proofOf) {
         this.proofOf = proofOf;
         this.ports = ports;
@@ -87,7 +90,10 @@ public final class Hiding implements EraseCalls {
         return raiseHorizon(id, bound).compose(raised -> uploadRecord(id));
     }
 
-    /** Keeps a start from the tier from bringing back events whose erasure a client has seen confirmed. */
+    /**
+     * Uploads the stream's record, so that a start from the tier doesn't bring back events whose erasure was confirmed
+     * to a client.
+     */
     private Future<Void> uploadRecord(StreamId id) {
         return of(id, stream -> ports.here().uploadRecord(stream).mapEmpty());
     }
@@ -132,7 +138,7 @@ public final class Hiding implements EraseCalls {
                 .compose(scan -> Nearest.event(scan, false));
     }
 
-    /** Notes the first event after the horizon, once that is archived. */
+    /** Records the first event after the horizon, once that is archived. */
     Future<Void> learnNext(KeeperStream stream) {
         Position last = stream.erasure().through();
         return after(stream, last)
@@ -151,7 +157,10 @@ public final class Hiding implements EraseCalls {
                 .compose(added -> uploadRecord(id));
     }
 
-    /** The record doesn't list an imported blank. Erasing one succeeds all the same, as a repeated erasure does. */
+    /**
+     * Fails with {@code gone} unless the event is a blank. The record doesn't list an imported blank, but erasing one
+     * succeeds, as a repeated erasure does.
+     */
     private Future<Void> unlessBlank(StreamId id, Position event, Problem gone) {
         return ports.reads()
                 .scan(id.name(), new PositionRange(event.previous(), event, 1, false))
@@ -207,7 +216,10 @@ public final class Hiding implements EraseCalls {
         return ports.keep().apply(stream, event).compose(kept -> awaitCheckpoint(stream, event, CHECKPOINT_LOOKS));
     }
 
-    /** The copies of a collection prove its positions, until a checkpoint does. */
+    /**
+     * Waits until a checkpoint covers a collection's copy. Until then, only the copy's payload shows its source's
+     * position.
+     */
     private Future<Void> awaitCheckpoint(KeeperStream stream, Position copy, int looks) {
         if (!copy.isAfter(stream.prunableThrough())) {
             return Future.succeededFuture();

@@ -9,7 +9,7 @@ import java.util.function.BiConsumer;
 import java.util.function.Function;
 import java.util.stream.IntStream;
 
-/** Works through a list, a few at a time. One event loop. */
+/** Runs an asynchronous task for each item of a list, a few at a time. One event loop. */
 final class InTurns {
     private static final int AT_ONCE = 32;
 

@@ -10,8 +10,9 @@ import io.vertx.core.Future;
 import io.vertx.core.Promise;
 
 /**
- * Gets erased payloads out of Redis. Has each live log trimmed past the erased events, and past the packs that have them. The fold trims, and
- * so never above W. Under an acceptance window, the last entries of a quiet stream stay above W for good. These are blanked in their places.
+ * Removes erased payloads from Redis. Has each live log trimmed past the erased events, and past the packs that hold
+ * them. The fold does the trim, and so never goes above the watermark. Under an acceptance window, the last entries of
+ * a quiet stream stay above the watermark for good; these entries are replaced by blanks.
  */
 final class LiveSweep implements PlaceSweep.Steps {
     private static final int PAGE = 128;
@@ -30,7 +31,7 @@ final class LiveSweep implements PlaceSweep.Steps {
         this.ports = ports;
     }
 
-    /** A stripe that fails holds up no other. */
+    /** Sweeps the stripes one after the other. A stripe that fails holds up no other. */
     @Override
     public Future<?> sweep(KeeperStream stream, Erasure erasure) {
         Future<?> all = Future.succeededFuture();

@@ -10,7 +10,7 @@ import io.vertx.core.Future;
 final class Nearest {
     private Nearest() {}
 
-    /** Gives {@link Position#ZERO} if there is none. A falling read passes a finish. */
+    /** The first event of a scan; {@link Position#ZERO} if there is none. A falling read skips a finish. */
     static Future<Position> event(Reads.Scan scan, boolean isFalling) {
         return scan.next(1, 1).compose(page -> {
             if (!page.complete()) {

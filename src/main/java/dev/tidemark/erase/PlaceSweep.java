@@ -17,8 +17,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Sweeps one place of a shard. A <b>round</b> takes all streams with erasures once the oldest has waited for a quarter of
- * {@code erase_within}, so that they share the rewrites. A stream that fails holds up no other, and a later round takes it again.
+ * Sweeps one kind of storage of a shard, such as Redis or the segments. A <b>round</b> takes all streams with erasures
+ * once the oldest has waited for a quarter of {@code erase_within}, so that they share the rewrites. A stream that
+ * fails holds up no other, and is retried in a later round.
  */
 final class PlaceSweep {
     private static final Logger LOG = LoggerFactory.getLogger(PlaceSweep.class);
@@ -41,7 +42,7 @@ final class PlaceSweep {
     }
 
     /**
-     * The place has no payload of a stream's erasures up to a stamp.
+     * This storage has no payload of a stream's erasures up to a stamp.
      *
      * @param beganMs time at which the round took these erasures
      */
@@ -54,7 +55,7 @@ final class PlaceSweep {
     // Guarded by this.
     /** The streams to sweep, with the times of their oldest erasures. */
     private final Map<StreamId, Long> pending = new LinkedHashMap<>();
-    /** The sweeps that no record shows yet, because another place is behind. */
+    /** The sweeps that no record shows yet, because the sweep of another storage isn't done. */
     private final Map<StreamId, Swept> swept = new HashMap<>();
 
     private long oldestMs = Long.MAX_VALUE;
@@ -70,7 +71,10 @@ final class PlaceSweep {
         notBeforeNs = ports.clock().monotonicNs();
     }
 
-    /** Notes the erasures in a stream's record. {@code stamp} is the newest of them. Any thread. */
+    /**
+     * Schedules a stream if its record has erasures that aren't swept here. {@code stamp} is that of the newest
+     * erasure. Any thread.
+     */
     synchronized void note(StreamId stream, Erasure erasure, long stamp) {
         Swept here = swept.get(stream);
         if (erasure.isSwept()) {
@@ -84,7 +88,7 @@ final class PlaceSweep {
         }
     }
 
-    /** Lets a round take a stream, whatever its record says. Any thread. */
+    /** Schedules a stream for a round, whatever its record says. Any thread. */
     synchronized void add(StreamId stream, long sinceMs) {
         pending.merge(stream, sinceMs, Math::min);
         oldestMs = Math.min(oldestMs, sinceMs);
@@ -96,7 +100,10 @@ final class PlaceSweep {
         swept.remove(stream);
     }
 
-    /** Null if this process hasn't swept the stream here since its record last showed everything as swept. */
+    /**
+     * The stream's last sweep here; null if this process has made none since the record last showed everything as
+     * swept.
+     */
     synchronized @Nullable Swept swept(StreamId stream) {
         return swept.get(stream);
     }
@@ -127,7 +134,7 @@ final class PlaceSweep {
         swept.put(stream, now);
     }
 
-    /** An erasure that has come during the round makes the stream pending again. */
+    /** Ends a stream's sweep. An erasure that has arrived during the round makes the stream pending again. */
     private synchronized void done(KeeperStream stream) {
         pending.remove(stream.id());
         Erasure erasure = stream.erasure();

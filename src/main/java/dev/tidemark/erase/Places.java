@@ -5,7 +5,10 @@ import dev.tidemark.event.id.StreamId;
 import dev.tidemark.stream.LiveStream;
 import io.vertx.core.Future;
 
-/** The places of a shard that have payloads. Futures complete on the caller's context. */
+/**
+ * The storage of a shard that may hold erased payloads: Redis, the shared queue, folders and segments. Futures complete
+ * on the caller's context.
+ */
 public interface Places {
     /** Completes when archive and tier have a stream's final events, and the live log is trimmed. */
     Future<?> store(LiveStream stream);
@@ -18,7 +21,7 @@ public interface Places {
     /** Folds a stream's final events, and trims its live log as far as that is allowed now. */
     Future<?> trim(LiveStream stream);
 
-    /** Has our own Redis write its file anew. */
+    /** Has the server's own Redis rewrite its append-only file. */
     Future<?> rewriteRedisFile();
 
     // ---- the shared queue
@@ -38,6 +41,8 @@ public interface Places {
     /** False until the tier is listed. Before that, {@link #hasUnsweptSegment} finds nothing. */
     boolean knowsSegments();
 
-    /** True if a segment with an erased payload counts, such as one that an old owner has uploaded late. No I/O. */
+    /**
+     * True if a segment in use has an erased payload, such as a segment that an old owner has uploaded late. No I/O.
+     */
     boolean hasUnsweptSegment(StreamId stream, Erasure erasure);
 }

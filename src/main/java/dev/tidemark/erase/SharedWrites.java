@@ -15,8 +15,9 @@ import java.util.Objects;
 import java.util.function.UnaryOperator;
 
 /**
- * Lets the waiting erasures of a stream share one write of its record, which lists every blank. The first call whose turn comes stores the
- * changes of all. Each other call still applies its own change in its turn: that writes nothing, unless the shared write has failed. Any thread.
+ * Lets the waiting erasures of a stream share one write of its record, which lists every blank. The first call that
+ * gets the stream's lock stores the changes of all. Each later call still applies its own change, which writes nothing
+ * unless the shared write has failed. Any thread.
  */
 final class SharedWrites {
     private final StreamDirectory streams;
@@ -49,7 +50,7 @@ final class SharedWrites {
             try {
                 all = change.apply(all);
             } catch (Problem refused) {
-                // Its own call is refused in its turn.
+                // The call that owns this change gets the refusal when it runs.
             }
         }
         return all;

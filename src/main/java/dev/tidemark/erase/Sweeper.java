@@ -18,9 +18,10 @@ import java.util.function.Supplier;
 import java.util.stream.Collectors;
 
 /**
- * Removes erased payloads from all places of a shard: Redis, the shared queue, the streams' folders, and their segments. Each place has its own
- * {@link PlaceSweep}, and none waits for another. No place gets a payload back from another one, because each new copy is blanked. A stream's
- * record shows an erasure as swept only after all four places, so a kill at any step loses nothing.
+ * Removes erased payloads from a shard's four kinds of storage: Redis, the shared queue, the streams' folders, and
+ * their segments. Each kind has its own {@link PlaceSweep}, and none waits for another. None gets a payload back from
+ * another, because each new copy is blanked. A stream's record shows an erasure as swept only after all four sweeps, so
+ * a kill at any step loses nothing.
  */
 public final class Sweeper {
     private final ErasePorts ports;
@@ -68,7 +69,7 @@ public final class Sweeper {
         return new PlaceSweep(ports, steps, this::storeProgress);
     }
 
-    /** Notes a stream that was found or deleted, or has another record or archive. Any thread. */
+    /** Updates the sweeps for a stream that was found or deleted, or has another record or archive. Any thread. */
     public void changed(KeeperStream stream) {
         if (stream.erasure().isEmpty()) {
             return;
@@ -81,7 +82,7 @@ public final class Sweeper {
         }
     }
 
-    /** Any thread. */
+    /** Schedules the sweeps for a record's erasures. Any thread. */
     public void note(StreamRecord record) {
         Erasure erasure = record.erasure();
         if (erasure.isEmpty()) {
@@ -121,7 +122,7 @@ public final class Sweeper {
         return all;
     }
 
-    /** Lets a stream's record show the erasures that all places have swept. */
+    /** Stores in a stream's record the stamp up to which all four sweeps are done. */
     private Future<?> storeProgress(KeeperStream stream) {
         List<PlaceSweep.Swept> all = new ArrayList<>();
         for (PlaceSweep place : places) {
@@ -156,7 +157,7 @@ public final class Sweeper {
         return places.stream().mapToLong(PlaceSweep::lagMs).max().orElse(0);
     }
 
-    /** Empty if all is well. */
+    /** A message if a sweep fails or is overdue; otherwise empty. */
     public String warning() {
         String trouble = places.stream()
                 .map(PlaceSweep::trouble)

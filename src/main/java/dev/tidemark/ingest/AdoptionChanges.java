@@ -12,7 +12,7 @@ import java.util.TreeSet;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
-/** Reads what a user wants to adopt, and the rules for trimming there. */
+/** Parses the settings of an adoption: the key to adopt, and the rules for trimming that key. */
 final class AdoptionChanges {
     private static final String ADOPT = "adopt";
     private static final String HOLD = "hold";
@@ -26,7 +26,7 @@ final class AdoptionChanges {
      * Takes the settings of an adoption out of the others.
      *
      * @param written settings by name, as written; those of an adoption are removed
-     * @param before the adoption of the stream that there is; null if there is none
+     * @param before the adoption of the existing stream; null if there is none
      * @return null if the stream isn't to be adopted
      * @throws Problem {@link Problem.Kind#BAD_REQUEST} naming the setting, what is wrong and what is allowed
      */

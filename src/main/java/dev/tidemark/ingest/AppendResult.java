@@ -9,13 +9,14 @@ import org.jspecify.annotations.Nullable;
 /**
  * The result of an append.
  *
- * @param ids in the order of the events as sent; only the first and the last for a duplicate whose ids are too scattered to be remembered
+ * @param ids in the order of the events as sent; only the first and the last for a duplicate whose ids are too
+ *     scattered to be remembered
  * @param count number of events
- * @param cursor position behind all of them
- * @param duplicate true if this is the answer to an earlier request
- * @param ack place of the events now: {@code live} or {@code archived}
+ * @param cursor position after all of them
+ * @param duplicate true if this is the response to an earlier request
+ * @param ack location of the events now: {@code live} or {@code archived}
  * @param complete false if {@code ack=archived} was asked for and didn't happen in time
- * @param hint tells the sender that the events were stored in a form that was probably not meant; else null
+ * @param hint warns the sender that the events were stored in a form that was probably not meant; else null
  * @param finished true if the last of the events is the stream's finish
  */
 public record AppendResult(
@@ -32,7 +33,7 @@ public record AppendResult(
         ids = List.copyOf(ids);
     }
 
-    /** The same result, with advice before any that it has. */
+    /** A copy with {@code advice} in front of any existing hint. */
     AppendResult hinting(String advice) {
         return new AppendResult(
                 stream,

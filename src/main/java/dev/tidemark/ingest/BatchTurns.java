@@ -12,13 +12,13 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Lets large requests take turns at something that all share, such as Redis. Small requests never wait here. They also find little in front
- * of them, however many clients send large ones. Any thread.
+ * Queues large requests for a shared resource, such as Redis. Small requests never wait here, and find little work
+ * ahead of them, however many clients send large ones. Any thread.
  *
- * <p>The weight of a request is its part of the greatest one allowed, in thousandths.
+ * <p>The <i>weight</i> of a request is its share of the largest allowed request, in thousandths.
  */
 final class BatchTurns {
-    /** Greatest weight of a request that doesn't take turns. */
+    /** Largest weight of a request that isn't queued. */
     static final int SMALL = 20;
     /** Weight of the greatest request, and limit for all requests under way together. */
     static final int GREATEST = 1_000;
@@ -27,10 +27,10 @@ final class BatchTurns {
     private long arrivals;
     private int underWay;
 
-    /** @param rank place among the arrivals; the more a request weighs, the more smaller ones that come later may pass */
+    /** @param rank position in the queue; the more a request weighs, the more smaller ones that come later may pass */
     private record Waiting(long rank, int weight, Runnable begin) {}
 
-    /** Runs the step when it is the request's turn. The turn lasts until the result is there. */
+    /** Runs the step when the request leaves the queue. Its weight counts until the result completes. */
     <T> Future<T> take(int weight, Supplier<Future<T>> step) {
         if (weight <= SMALL) {
             return step.get();
@@ -52,8 +52,8 @@ final class BatchTurns {
         synchronized (this) {
             underWay -= weight;
         }
-        // Let all go on if the live log is out of reach: the keepers refuse them at once, so nobody waits here to be
-        // told.
+        // Release all requests if the live log is unreachable. The keepers refuse them at once, so none should wait
+        // here for its refusal.
         next(result.cause() instanceof Problem problem && problem.kind() == Problem.Kind.UNAVAILABLE);
     }
 

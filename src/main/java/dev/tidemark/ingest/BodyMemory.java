@@ -8,23 +8,23 @@ import java.util.PriorityQueue;
 import java.util.Set;
 
 /**
- * The memory of all request bodies, from the first byte to the answer: as they came, unpacked, and parsed. Each request has a
- * {@link Share}.
+ * Limits the memory of all request bodies, from the first byte to the response: as they came, unpacked, and parsed.
+ * Each request has a {@link Share}.
  *
- * <p>A large body of known length waits with the client until there is room for all of it ({@link Share#mayBegin}). A body that is refused
- * halfway would have to be sent again, and would meet the same crowd.
+ * <p>A large body of known length stays with the client until there is room for the whole body ({@link
+ * Share#mayBegin}). A body that is refused halfway would have to be sent again, and would meet the same shortage.
  *
- * <p>When the memory is full, a request loses its share: the one that holds the most for the longest time without progress (bytes times the
- * time for which the body has stood still). So a small body always gets room, however many others wait. A large one gets room only from
- * bodies that stand still or come slowly, because large bodies would otherwise drive each other out for ever. A complete body keeps its
- * share, because the events may be stored already.
+ * <p>When the memory is full, one request loses its share: the one with the highest product of bytes and time without
+ * progress. So a small body always gets room, however many others wait. A large one gets room only from bodies that are
+ * stalled or slow, because large bodies would otherwise evict each other for ever. A complete body keeps its share,
+ * because its events may be stored already.
  *
- * <p>Any thread. All event loops share the heap, so they share this memory, too. Its one lock is held for moments.
+ * <p>Any thread. All event loops share the heap, so they share this memory too. The single lock is held only briefly.
  */
 public final class BodyMemory {
     /** Greatest size of a small body. */
     private static final int SMALL_BYTES = 64 << 10;
-    /** Time without progress after which a body counts as standing still. */
+    /** Time without progress after which a body counts as stalled. */
     private static final long STILL_NS = 1_000_000_000;
     /** Divisor of the memory: one such part comes on top for small bodies, because complete bodies can fill the rest. */
     private static final int RESERVE_PART = 8;
@@ -34,9 +34,9 @@ public final class BodyMemory {
      */
     private static final int PARSED_PART = 2 * RESERVE_PART;
 
-    /** Speed that a large body must reach, after a moment. Otherwise no room is kept for the rest of the body. */
+    /** Speed that a large body must reach after a grace period. Otherwise no room is kept for the rest of the body. */
     private static final long FAST_BYTES_A_SECOND = 1 << 20;
-    /** Speed below which a body is as good as standing still, after the same moment. */
+    /** Speed below which a body counts as stalled, after the same grace period. */
     private static final long SLOW_BYTES_A_SECOND = 256 << 10;
 
     private static final long MOMENT_NS = 1_000_000_000;
@@ -44,7 +44,7 @@ public final class BodyMemory {
     private final long bytesMax;
     private final Clock clock;
     private final Set<Share> arriving = new LinkedHashSet<>();
-    /** Large bodies that haven't begun to come; the next one first. */
+    /** Large bodies that wait for room, the next one first. */
     private final PriorityQueue<Share> waiting = new PriorityQueue<>(Comparator.comparingLong(share -> share.rank));
 
     private long arrivals;
@@ -64,13 +64,13 @@ public final class BodyMemory {
     /**
      * Makes the share of a request that holds nothing yet.
      *
-     * @param lost called at most once, if the share is taken away, on any thread, which must not be held up
+     * @param lost called at most once, if the share is taken away, on any thread; must not block
      */
     public Share share(Runnable lost) {
         return new Share(lost);
     }
 
-    /** Bytes that are taken, or will be in a moment. Bodies that stand still don't count, because a large body takes their place. */
+    /** Bytes that are in use, or will be soon. Stalled bodies don't count, because a large body may evict them. */
     private long spokenFor(long nowNs) {
         long sum = held;
         for (Share one : arriving) {
@@ -82,19 +82,22 @@ public final class BodyMemory {
     /** The share of one request. */
     public final class Share {
         private final Runnable lost;
-        /** Place among the large bodies; 0 if this one has never waited. A large body lets some smaller ones pass that come later. */
+        /**
+         * Position in the queue of large bodies; 0 if this body has never waited. A large body lets some smaller ones
+         * pass that come later.
+         */
         private long rank;
 
         private boolean waits;
-        /** Time when the body was announced, later by the time for which it was held back. */
+        /** Time when the body was announced, plus the time for which the body was held back. */
         private long begunNs;
-        /** Time since when the body has come and was held back; 0 if that isn't so. */
+        /** Time since which the body's beginning has been here and held back; otherwise 0. */
         private long heldBackNs;
         /** Size of the complete body, as far as it is known. */
         private long wholeBytes;
 
         private long bytes;
-        /** Time since when the body has stood still. */
+        /** Time of the body's last progress. */
         private long freshNs;
 
         private boolean ended;
@@ -106,8 +109,9 @@ public final class BodyMemory {
         }
 
         /**
-         * True if a body may be taken. If not, ask again when its beginning has come, a few times a second, because a body that stops
-         * asking loses its place. A body whose beginning came slowly keeps no others waiting.
+         * True if the body may be read. If not, call again a few times a second once its beginning has arrived, because
+         * a body without calls loses its position in the queue. A body whose beginning came slowly keeps no others
+         * waiting.
          *
          * @param length size of the body in bytes
          */
@@ -142,7 +146,7 @@ public final class BodyMemory {
             }
         }
 
-        /** Time for which the body has stood still, or by which it is later than a slow body may be. */
+        /** Time for which the body has been stalled, or by which it lags the slowest allowed speed. */
         private long behindNs(long nowNs) {
             return Math.max(0, Math.max(nowNs - freshNs, lateNs(SLOW_BYTES_A_SECOND, nowNs)));
         }
@@ -157,7 +161,7 @@ public final class BodyMemory {
         }
 
         /**
-         * Takes room for bytes that came. Others may lose their shares for that.
+         * Reserves room for bytes that have arrived. Other requests may lose their shares for that.
          *
          * @param sinceNs time since when the body has made no progress, monotonic nanoseconds
          * @return false if there is no room, or if the share was lost
@@ -175,7 +179,10 @@ public final class BodyMemory {
             }
         }
 
-        /** Takes room for a complete body that was unpacked or parsed, and has {@code allBytes} now. False if there is no room for that. */
+        /**
+         * Resizes the share of a complete body that was unpacked or parsed, and has {@code allBytes} now. False if
+         * there is no room for that.
+         */
         public boolean becomes(long allBytes) {
             synchronized (BodyMemory.this) {
                 freshNs = clock.monotonicNs();
@@ -183,7 +190,7 @@ public final class BodyMemory {
             }
         }
 
-        /** Takes the same room, or fails with a problem. */
+        /** Like {@link #becomes}, but throws a problem if there is no room. */
         void need(long allBytes) {
             if (!becomes(allBytes)) {
                 throw Problem.overloaded(
@@ -192,7 +199,7 @@ public final class BodyMemory {
             }
         }
 
-        /** Notes that the body is complete, so that the share can't be lost any more. False if it was lost before. */
+        /** Marks the body as complete, so that the share can't be lost any more. False if the share was lost before. */
         public boolean complete() {
             synchronized (BodyMemory.this) {
                 arriving.remove(this);
@@ -200,7 +207,7 @@ public final class BodyMemory {
             }
         }
 
-        /** Gives back all memory of the share. */
+        /** Releases all memory of the share. */
         public void release() {
             synchronized (BodyMemory.this) {
                 ended = true;

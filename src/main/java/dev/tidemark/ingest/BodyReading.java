@@ -17,11 +17,17 @@ import java.util.concurrent.Callable;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
-/** Unpacks bodies for a parser: small ones on the caller's event loop, and large ones in turns on a worker. Any thread. */
+/**
+ * Unpacks bodies for a parser: small ones on the caller's event loop, and large ones on a worker, through a queue. Any
+ * thread.
+ */
 final class BodyReading {
     /** Greatest body that is parsed on the event loop, which takes about a millisecond at most. */
     static final int INLINE_BYTES_MAX = 256 << 10;
-    /** The same limit for envelopes, which cost some eight times as much for each byte. */
+    /**
+     * Largest body of envelopes that is parsed on the event loop. Envelopes cost some eight times as much for each
+     * byte.
+     */
     static final int INLINE_ENVELOPE_BYTES_MAX = INLINE_BYTES_MAX / 8;
     /** Greatest size of a packed body, packed and unpacked, that is handled on the event loop. */
     static final int INLINE_UNPACKED_BYTES_MAX = 64 << 10;
@@ -54,8 +60,9 @@ final class BodyReading {
     }
 
     /**
-     * Unpacks a body up to the size that its last bytes name. If there is more, the body waits again, as long as the largest ones do. A
-     * packed body may hold a thousand times its bytes, so the size is then found out before memory is taken.
+     * Unpacks and parses a body, up to the size that its gzip trailer states. A body with more is queued again, with
+     * the weight of the largest ones. A packed body may hold a thousand times its bytes, so its real size is then
+     * measured before memory is reserved.
      */
     private <T> Future<T> unpackAndParse(Function<byte[], T> parse, Buffer body, BodyMemory.Share share) {
         int length = body.length();
@@ -111,7 +118,7 @@ final class BodyReading {
         }
     }
 
-    /** Adds that nothing was stored, because an answer always says what was stored. */
+    /** Adds to a problem that nothing was stored, because a response always says what was stored. */
     static Problem storedNothing(Problem problem) {
         return problem.with("stored", Problem.Stored.NO.text());
     }

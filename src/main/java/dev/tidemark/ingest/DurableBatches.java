@@ -13,8 +13,8 @@ import java.util.function.BooleanSupplier;
 import java.util.function.Function;
 
 /**
- * Makes the events of the protocol's requests. Tiny values take fifty times their bytes as events, and a producer sends five arrays at once.
- * So long arrays wait as bytes, and one at a time is parsed and stored. Any thread.
+ * Turns requests of the Durable Streams protocol into events. Tiny values take fifty times their bytes as events, and a
+ * producer sends five arrays at once. So long arrays wait as bytes, and one at a time is parsed and stored. Any thread.
  */
 final class DurableBatches {
     private static final BodyFormat BYTES = new BodyFormat(BodyFormat.Form.RAW, ContentType.OCTET_STREAM);
@@ -29,7 +29,10 @@ final class DurableBatches {
     interface Batch {
         boolean isEmpty();
 
-        /** Lends the events until the result is there. May be called again after that. */
+        /**
+         * Passes the events to {@code use}, which may keep them until its result completes. May be called again after
+         * that.
+         */
         <T> Future<T> lend(Function<List<NewEvent>, Future<T>> use);
     }
 
@@ -38,7 +41,10 @@ final class DurableBatches {
         bodies = new DurableBody(limits);
     }
 
-    /** Gives a test for whether a long array has been under way since this call. One can keep its keeper busy until appends time out. */
+    /**
+     * Returns a test that is true if a long array has been in progress since this call. Such an array can keep its
+     * keeper busy until appends time out.
+     */
     BooleanSupplier watchLongArrays() {
         long ended = turnsEnded.get();
         return () -> turnsAsked.get() > ended;

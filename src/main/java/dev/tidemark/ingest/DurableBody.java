@@ -41,7 +41,7 @@ final class DurableBody {
         return type.equals(ContentType.JSON) ? values(ONE_VALUE.decode(body)) : pieces(ContentType.isText(type), body);
     }
 
-    /** Number of events that parsing makes of an array with more than other routes take; 0 for any other body. */
+    /** The number of values of an array that has more than other routes accept; 0 for any other body. */
     int valuesIfMany(String type, byte[] sent) {
         if (!type.equals(ContentType.JSON) || sent.length <= 2 * limits.batchEventsMax()) {
             return 0;
@@ -56,7 +56,7 @@ final class DurableBody {
                 values++;
             }
         } catch (MalformedBody ignored) {
-            // Parsing stops at the same place, and names the fault.
+            // Parsing stops at the same position, and names the fault.
         }
         return values > limits.batchEventsMax() ? values : 0;
     }
@@ -68,7 +68,8 @@ final class DurableBody {
             return parser.parse(ONE_VALUE, body, Event.NO_TIME);
         }
         if (!scanner.isOneValue(start, body.length)) {
-            // Alone, each element may be good, and so may a second array.
+            // The body is malformed. Parsing may name the exact fault, but accepts a body whose elements are all valid,
+            // even one with a second array.
             BodyParser checking = valuesIfMany(ContentType.JSON, body) > 0 ? parser : new BodyParser(limits);
             var unused = checking.parse(ELEMENTS, body, Event.NO_TIME);
             throw new Problem(
@@ -78,7 +79,9 @@ final class DurableBody {
         return isEmpty ? List.of() : parser.parse(ELEMENTS, body, Event.NO_TIME);
     }
 
-    /** Clients join their writes, so a body may be larger than an event. */
+    /**
+     * Splits a body into events of the allowed size. Clients join their writes, so a body may be larger than an event.
+     */
     private List<NewEvent> pieces(boolean isText, byte[] body) {
         String type = isText ? TEXT : ContentType.OCTET_STREAM;
         if (body.length <= limits.eventBytesMax()) {

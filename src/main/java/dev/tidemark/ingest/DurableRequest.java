@@ -5,12 +5,12 @@ import io.vertx.core.buffer.Buffer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A creation or an append of the Durable Streams protocol, as the HTTP edge hands it over.
+ * A creation or an append of the Durable Streams protocol, as the HTTP edge passes it on.
  *
  * @param contentType header as sent; null if there was none
  * @param contentEncoding header as sent; null if there was none
  * @param body as sent, not yet decoded
- * @param share counts the memory of the body; the caller gives it back after the response
+ * @param share counts the memory of the body; the caller releases it after the response
  * @param closes true to finish the stream after the body
  * @param connection see {@link AppendRequest#connection}
  */

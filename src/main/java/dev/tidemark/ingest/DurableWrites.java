@@ -46,7 +46,7 @@ public final class DurableWrites {
     private static final long PAUSE_MS_MIN = 5;
     private static final long PAUSE_MS_MAX = 100;
 
-    /** The protocol takes a repeated number for a repeat, whatever its body is. */
+    /** The protocol treats a repeated number as a retry, whatever its body is. */
     private static final BodyHash ANY_BODY = BodyHash.of();
 
     private static final ExpectedEnd EMPTY = new ExpectedEnd(null, Position.ZERO);
@@ -72,7 +72,10 @@ public final class DurableWrites {
      * @param atMs Unix milliseconds
      */
     public record Lifetime(long unusedMs, long atMs) {
-        /** The lifetime of a stream, as the protocol sees it. It has no word for one that only appends renew, such as a rule's. */
+        /**
+         * The lifetime of a stream, as the protocol sees it. The protocol can't express a lifetime that only appends
+         * renew, such as a rule's.
+         */
         public static Lifetime of(StreamSettings settings) {
             return new Lifetime(
                     settings.expiresFromUse() ? settings.expireAfterMs() : Units.NONE, settings.expireAtMs());
@@ -114,7 +117,10 @@ public final class DurableWrites {
         return BodyReading.storedNothing(new Problem(Problem.Kind.CONFLICT, "stream '" + stream.name() + "' " + what));
     }
 
-    /** Notes a read. Fails only if the stream is gone: a full disk mustn't stop reads, and the next one tries again. */
+    /**
+     * Renews a stream's lifetime for a read. Fails only if the stream is gone: a full disk mustn't stop reads, and the
+     * next read tries again.
+     */
     public Future<Void> renew(LiveStream stream) {
         return streams.renew(stream)
                 .recover(failure ->
@@ -165,7 +171,10 @@ public final class DurableWrites {
         }
     }
 
-    /** Gives an empty stream the request's events and its closure. Of any other stream, only the closure is compared. */
+    /**
+     * Stores the request's events and its closure if the stream is empty. For any other stream, only the closure is
+     * compared.
+     */
     private Future<Void> begin(Streams.Created there, DurableRequest request, List<NewEvent> data) {
         LiveStream stream = there.stream();
         if (data.isEmpty() && !there.created()) {
@@ -257,7 +266,10 @@ public final class DurableWrites {
                     .compose(this::stored, failure -> failed(failure, waitedMs));
         }
 
-        /** Anybody may close a closed stream, except a producer, whose number would then count as stored. */
+        /**
+         * Refuses a producer's close of a stream that is closed already, because its number would then count as stored.
+         * Other clients may repeat a close.
+         */
         private Future<AppendResult> stored(AppendResult result) {
             return once != null && result.duplicate()
                     ? Future.failedFuture(

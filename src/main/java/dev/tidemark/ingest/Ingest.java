@@ -44,7 +44,7 @@ public interface Ingest extends Writes {
     /** The stream of that name; fails with "not found" if there is none. */
     StreamInfo stream(StreamName name);
 
-    /** The same as {@link #stream}. Also asks the Redis that an adopted stream comes from. */
+    /** Like {@link #stream}, but also queries the Redis that an adopted stream comes from. */
     default Future<StreamInfo> look(StreamName name) {
         return Future.succeededFuture(stream(name));
     }
@@ -62,9 +62,9 @@ public interface Ingest extends Writes {
     Future<Put> put(StreamName name, Map<String, @Nullable Object> settings);
 
     /**
-     * Lets an entry of an adopted stream be trimmed that is too large for the archive.
+     * Allows the trim of an adopted stream's entry that is too large for the archive.
      *
-     * @param entry the id that Redis gave
+     * @param entry the id that Redis assigned
      */
     Future<Void> release(StreamName name, String entry);
 

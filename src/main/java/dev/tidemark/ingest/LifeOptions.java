@@ -23,7 +23,7 @@ public record LifeOptions(@Nullable String finish, Map<Setting, ?> lifetimes) {
     public static final LifeOptions NONE = new LifeOptions(null, Map.of());
 
     /**
-     * Reads them from a request's parameters.
+     * Reads the options from a request's parameters.
      *
      * @throws dev.tidemark.event.id.Problem bad request naming the parameter
      */
@@ -41,7 +41,7 @@ public record LifeOptions(@Nullable String finish, Map<Setting, ?> lifetimes) {
         return new LifeOptions(finish, SettingChanges.parse(written));
     }
 
-    /** The events of a body, and behind them the finish. */
+    /** The events of a body, followed by the finish if there is one. */
     List<NewEvent> around(List<NewEvent> events) {
         if (finish == null) {
             return events;

@@ -6,7 +6,7 @@ import java.util.Map;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
-/** Tells a writer that its stream doesn't have the lifetimes that the append names. */
+/** Warns a writer that its stream doesn't have the lifetimes that the append names. */
 final class LifetimeHint {
     private LifetimeHint() {}
 

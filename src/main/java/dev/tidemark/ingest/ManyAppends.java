@@ -91,11 +91,11 @@ public final class ManyAppends {
     }
 
     /**
-     * Appends {@link SharedParts}, and completes as {@link #append} does. Parts that stand still may outlast the result, so this method
-     * releases the request's share of memory itself.
+     * Appends {@link SharedParts}, and completes as {@link #append} does. Stalled parts may outlast the result, so this
+     * method releases the request's share of memory itself.
      *
-     * @param loop the caller's
-     * @param stillMs time without an ended part after which the open ones stand still
+     * @param loop the caller's event loop
+     * @param stillMs time without an ended part after which the open parts count as stalled
      */
     public Future<List<PartOutcome>> appendShared(ManyRequest request, EventLoop loop, long stillMs) {
         Consumer<StreamName> mustWrite = request.mustWrite();
@@ -130,7 +130,10 @@ public final class ManyAppends {
         }
     }
 
-    /** A stream doesn't see every request of a writer, so sequence numbers would have gaps. Epochs may jump. */
+    /**
+     * The request's producer; refuses keys, and sequence numbers other than 0. A stream doesn't see every request of a
+     * writer, so sequence numbers would have gaps, whereas epochs may jump.
+     */
     private static @Nullable Producer producer(ProducerHeaders headers) {
         Producer producer = headers.producer();
         if (producer == null || (!producer.isIdempotencyKey() && producer.seq() == 0)) {
@@ -149,7 +152,7 @@ public final class ManyAppends {
                                 + ", but a stream doesn't see every request" + advice);
     }
 
-    /** The parts take the body's place in the request's share of memory. */
+    /** Builds the parts, which replace the body in the request's share of memory. */
     private static List<Part> parts(List<StreamLines> streams, @Nullable Producer producer, ManyRequest request) {
         Map<Setting, Object> lifetimes = Map.copyOf(request.lifetimes());
         Hashes hashes = producer == null ? null : new Hashes();

@@ -10,7 +10,7 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A request for many streams as the HTTP edge hands it over. Most components are those of {@link AppendRequest}.
+ * A request for many streams as the HTTP edge passes it on. Most components are those of {@link AppendRequest}.
  *
  * @param lifetimes for the streams that the request creates
  * @param mustWrite throws a problem if the client may not write to a stream; called on the caller's event loop

@@ -3,13 +3,13 @@ package dev.tidemark.ingest;
 import dev.tidemark.event.id.Problem;
 import dev.tidemark.event.id.StreamName;
 
-/** The end of a {@link Part}. */
+/** The result of a {@link Part}. */
 public sealed interface PartOutcome {
     record Stored(AppendResult result) implements PartOutcome {}
 
     /** @param problem always has the field {@code stored} */
     record Failed(String stream, Problem problem) implements PartOutcome {
-        /** Adds {@code stored} where the failure doesn't say. Only a refusal proves that nothing was stored. */
+        /** Adds the field {@code stored} if the failure lacks it. Only a refusal guarantees that nothing was stored. */
         static Failed of(StreamName stream, Throwable failure) {
             Problem problem = failure instanceof Problem known
                     ? known

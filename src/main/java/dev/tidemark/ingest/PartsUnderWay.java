@@ -14,8 +14,8 @@ import java.util.function.Function;
 import java.util.stream.IntStream;
 
 /**
- * Runs the parts of one request side by side. Parts that begin in one turn of the event loop share a write to Redis, and so an fsync. Owned
- * by the request's event loop.
+ * Runs the parts of one request in parallel. Parts that begin in one iteration of the event loop share a write to
+ * Redis, and so an fsync. Owned by the request's event loop.
  */
 final class PartsUnderWay {
     static final int UNDER_WAY_MAX = 256;
@@ -25,7 +25,7 @@ final class PartsUnderWay {
     static final int UNDER_WAY_MIN = 8;
     /** Time without a stored part after which no further part begins. */
     static final long BEGIN_MS_MAX = 10_000;
-    /** A standstill is counted in looks at this interval, so that one pause of this process isn't taken for one. */
+    /** Interval of progress checks. Counting checks, not time, keeps a process pause from looking like a stall. */
     private static final long LOOK_MS = 100;
 
     private final List<Part> parts;
@@ -64,15 +64,16 @@ final class PartsUnderWay {
         outcomes = new PartOutcome[parts.size()];
     }
 
-    /** Never fails. */
+    /** Runs all parts, and completes with their outcomes. Never fails. */
     Future<List<PartOutcome>> run() {
         goOn();
         return all.future();
     }
 
     /**
-     * The outcomes after {@link #run}, without waiting for parts that stand still, so that an unreachable shard doesn't hold up the others.
-     * Such parts are reported as failed, and may yet be stored. Only a producer can retry that safely.
+     * The outcomes after {@link #run}, without waiting for parts that are stalled, so that an unreachable shard doesn't
+     * hold up the others. Such parts are reported as failed, and may yet be stored. Only a producer can retry that
+     * safely.
      */
     Future<List<PartOutcome>> untilStill(EventLoop loop, long stillMs) {
         if (ended == parts.size() || parts.stream().anyMatch(part -> part.once() == null)) {
@@ -113,7 +114,7 @@ final class PartsUnderWay {
             ofAll.incrementAndGet();
             int index = begun++;
             Part part = parts.get(index);
-            // A large part waits for its turn, and may then end on another event loop.
+            // A large part is queued, and may then end on another event loop.
             callers.here(tooLate ? Future.failedFuture(notBegun(part)) : begin(part))
                     .onComplete(
                             result -> end(index, new PartOutcome.Stored(result)),
@@ -137,7 +138,7 @@ final class PartsUnderWay {
         }
     }
 
-    /** With a producer, an earlier try may have stored the part. */
+    /** The failure of a part that wasn't begun. With a producer, an earlier try may have stored the part. */
     private static Problem notBegun(Part part) {
         return Problem.unavailable(
                 part.once() == null ? Problem.Stored.NO : Problem.Stored.UNKNOWN,

@@ -37,7 +37,7 @@ final class SharedParts {
     private final List<Entry> entries = new ArrayList<>();
 
     /**
-     * Reads an unpacked body. The parts take its place in the request's share of memory.
+     * Reads an unpacked body. The parts replace the body in the request's share of memory.
      *
      * @throws Problem if the request fails as a whole
      */

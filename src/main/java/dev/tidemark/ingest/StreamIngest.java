@@ -33,11 +33,11 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Checks and parses requests, and hands their events to the keepers. Any thread, any number of contexts.
+ * Checks and parses requests, and passes their events to the keepers. Any thread, any number of contexts.
  *
- * <p>A body that would hold up an event loop for long is unpacked and parsed on a worker, any other on the caller's loop. So two appends
- * under way may overtake each other here. To have them stored in order, wait for the first before calling with the second, as {@code http}
- * does.
+ * <p>A body that would hold up an event loop for long is unpacked and parsed on a worker, any other on the caller's
+ * loop. So two appends under way may overtake each other here. To have them stored in order, wait for the first before
+ * calling with the second, as {@code http} does.
  */
 public final class StreamIngest implements Ingest {
     private final Streams streams;

@@ -33,8 +33,8 @@ import java.util.function.BiFunction;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Stores the events of good requests: finds or creates the stream, chooses the stripe, hands the events to its keeper, and makes the answer.
- * Any thread.
+ * Stores the events of valid requests: finds or creates the stream, chooses the stripe, passes the events to its
+ * keeper, and builds the result. Any thread.
  */
 final class StreamWriter {
     /** Heap that an event under way takes besides its payload. */
@@ -69,11 +69,11 @@ final class StreamWriter {
     }
 
     /**
-     * A request that is known to be good. Its body isn't held any more.
+     * A request that is known to be valid. Its body isn't held any more.
      *
      * @param member see {@link AppendRequest#member}
      * @param once makes the request exactly-once; null if nothing does
-     * @param hint for the answer; null if the body gives no reason for one
+     * @param hint for the response; null if the body gives no reason for one
      * @param lifetimes for the stream, if the request creates it
      */
     record Request(
@@ -88,7 +88,10 @@ final class StreamWriter {
             Map<Setting, ?> lifetimes,
             WriterOrder order) {}
 
-    /** Stores the events of a request. Only now is the stream looked up or created, when the whole request is known to be good. */
+    /**
+     * Stores the events of a request. The stream is found or created only now, when the whole request is known to be
+     * valid.
+     */
     Future<AppendResult> append(Request request, BodyMemory.Share share) {
         // Only its head creates a spread stream.
         return append(request, weight(request.events(), share), request.member() == AppendRequest.WHOLE);
@@ -99,7 +102,7 @@ final class StreamWriter {
         return store(stream, request, weight(request.events(), share), 0);
     }
 
-    /** Stores events, and gives their ids. */
+    /** Stores events, and returns their ids. */
     Future<List<Position>> append(ReadyEvents ready) {
         Request request = new Request(
                 ready.stream(),
@@ -152,8 +155,8 @@ final class StreamWriter {
     }
 
     /**
-     * Stores the events. If the stream is being deleted, waits for the end of that and creates the stream anew, at most {@code deletions}
-     * times.
+     * Stores the events. If the stream is being deleted, waits for the deletion and creates the stream again, at most
+     * {@code deletions} times.
      */
     private Future<AppendResult> store(LiveStream stream, Request request, int weight, int deletions) {
         ProducerRequest once = checkAck(stream, request);
@@ -185,8 +188,8 @@ final class StreamWriter {
     }
 
     /**
-     * Refuses {@code ack=archived} in a stream with a window. An exactly-once request may have been stored before the window was set, so it
-     * takes the refusal along to the keeper, which knows.
+     * Refuses {@code ack=archived} in a stream with a window. An exactly-once request may have been stored before the
+     * window was set, so its refusal goes along to the keeper, which recognizes a retry.
      */
     private static @Nullable ProducerRequest checkAck(LiveStream stream, Request request) {
         ProducerRequest once = request.once();
@@ -229,7 +232,7 @@ final class StreamWriter {
         return onlyFinishes ? stored.recover(failure -> finishedBefore(stream, failure)) : stored;
     }
 
-    /** A finish without events gets the answer of the one that the stream has. */
+    /** Makes a repeated finish succeed: a finish without events gets the result of the finish that the stream has. */
     private static Future<Appends.Appended> finishedBefore(LiveStream stream, Throwable failure) {
         Finish finish = stream.finish();
         return finish != null && failure instanceof Problem problem && problem.kind() == Problem.Kind.FINISHED
@@ -237,7 +240,7 @@ final class StreamWriter {
                 : Future.failedFuture(failure);
     }
 
-    /** A stream of JSON is read as one array, in which other events have no place. */
+    /** Refuses other types in a stream of JSON, because such a stream is read as one array. */
     private static void checkTypes(LiveStream stream, List<NewEvent> events) {
         if (!ContentType.JSON.equals(stream.settings().contentType())) {
             return;
@@ -275,10 +278,10 @@ final class StreamWriter {
     }
 
     /**
-     * Chooses the stripe for a writer's events: by producer id, else idempotency key, else connection. A writer always gets the same one, in
-     * every process, because only that stripe remembers the producer.
+     * Chooses the stripe for a writer's events: by producer id, else idempotency key, else connection. A writer always
+     * gets the same one, in every process, because only that stripe remembers the producer.
      *
-     * @param connection any text that tells connections apart
+     * @param connection any text that distinguishes connections
      */
     static int stripeOf(@Nullable Producer producer, String connection, int stripes) {
         if (stripes == 1) {
@@ -292,7 +295,10 @@ final class StreamWriter {
         return (int) Math.floorMod((hash * FNV_PRIME) >>> 16, (long) stripes);
     }
 
-    /** The request's part of the greatest one, in thousandths. The parsed events of a large request are counted in its sender's share. */
+    /**
+     * The request's share of the largest allowed one, in thousandths. Also counts the parsed events of a large request
+     * in its sender's share of memory.
+     */
     private int weight(List<NewEvent> events, BodyMemory.@Nullable Share share) {
         long bytes = 0;
         for (NewEvent event : events) {
@@ -307,10 +313,10 @@ final class StreamWriter {
     }
 
     /**
-     * The cursor behind the events of a request, which must not hide events of others. If places aren't final on arrival, the cursor's
-     * position is one that the frontier had passed for certain when the last event arrived: the end of the millisecond before, less the
-     * acceptance window. In the request's own stripe, everything up to the last event counts as given; in other stripes nothing more.
-     * The same holds for the members of a spread stream.
+     * The cursor after the events of a request, which must not hide the events of other writers. If the order isn't
+     * final on arrival, the cursor's position is one that the frontier had certainly passed when the last event
+     * arrived: the end of the millisecond before, less the acceptance window. In the request's own stripe or member,
+     * the cursor covers everything up to the last event; in the others, nothing beyond its position.
      */
     private static Cursor cursorBehind(LiveStream stream, int stripe, Appends.Appended appended) {
         Generation generation = stream.id().generation();

@@ -11,7 +11,7 @@ import java.util.List;
  * dev.tidemark.event.id.Problem}.
  */
 public interface Writes {
-    /** Appends events, all or nothing, and gives their ids. */
+    /** Appends events, all or nothing, and returns their ids. */
     Future<List<Position>> store(ReadyEvents events);
 
     /** Appends one stream's part of a request for many, all or nothing. */

@@ -9,11 +9,14 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The subscribers of a {@link Relay} on one event loop. A round serves all of them from the same news, and those at the same place share one
- * list of events. Belongs to that loop.
+ * The subscribers of a {@link Relay} on one event loop. A round serves all of them from the same state of the relay,
+ * and subscribers at the same position share one list of events. Belongs to that loop.
  */
 final class Branch implements Rounds.Work<RelayedSubscription> {
-    /** Number of places whose batches are kept during a round. Subscribers that were slow for a moment stand elsewhere than the rest. */
+    /**
+     * Most batches that are cached during a round. Subscribers that were slow for a moment need other batches than the
+     * rest.
+     */
     private static final int BATCHES_MAX = 16;
 
     final Relay relay;
@@ -45,12 +48,12 @@ final class Branch implements Rounds.Work<RelayedSubscription> {
         return offered;
     }
 
-    /** The news to serve a subscriber from; null if the relay hasn't begun. */
+    /** The relay's state from which to serve a subscriber; null if the relay hasn't begun. */
     Relay.@Nullable News news() {
         return ofRound == null ? relay.news() : ofRound;
     }
 
-    /** The next batch for a subscriber, up to the end of {@link #news}; null if it has left the ring. */
+    /** The next batch for a subscriber, up to the end of {@link #news}; null if its first parcel has left the ring. */
     Ring.@Nullable Batch batch(Relay.News news, long number) {
         Ring.Batch batch = batches.get(number);
         if (batch == null) {

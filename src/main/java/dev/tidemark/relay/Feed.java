@@ -5,19 +5,21 @@ import dev.tidemark.read.Seam;
 import io.vertx.core.Future;
 
 /**
- * Reads a stream without end, page by page, and goes on over take-overs. Belongs to one event loop.
+ * Reads a stream without end, page by page, and continues across take-overs. Belongs to one event loop.
  *
- * <p>A reader at a cursor has an event if its id is at or below the cursor's position, or if its entry id is at or below the floor of its
- * part. The part is the stripe or member: 0 if there is only one, else {@link dev.tidemark.event.id.EventId#node}. A spread stream with an
- * acceptance window has a second row of floors, one for each member; the reader also has the events whose ids are at or below these.
+ * <p>A reader at a cursor has an event if its id is at or below the cursor's position, or if its entry id is at or
+ * below the floor of its part. The part is the stripe or member: 0 if there is only one, else {@link
+ * dev.tidemark.event.id.EventId#node}. A spread stream with an acceptance window has a second row of floors, one for
+ * each member; the reader also has the events whose ids are at or below these.
  */
 public interface Feed {
     /**
-     * The next events and gaps, in the order in which a subscriber gets them. Each event has the cursor behind it. A gap comes before the
-     * first event above its beginning. {@link ReadPage#bounded} tells that there is nothing more for now. The position of the page's cursor
-     * is a frontier: order is final up to there. One call at a time. After a retryable failure the next call goes on at the same place.
+     * The next events and gaps, in the order in which a subscriber gets them. Each event has the cursor after it. A gap
+     * comes before the first event above its beginning. {@link ReadPage#bounded} means that there is nothing more for
+     * now. The position of the page's cursor is a frontier: order is final up to there. One call at a time. After a
+     * retryable failure the next call continues at the same position.
      *
-     * @param waitMs longest wait for news if there is none; 0 not to wait
+     * @param waitMs longest wait for new events if there are none; 0 not to wait
      */
     Future<ReadPage> next(int eventsMax, long bytesMax, long waitMs);
 

@@ -9,8 +9,8 @@ import java.util.Queue;
 import java.util.stream.Stream;
 
 /**
- * Limits the calls that a node has under way at each shard. The others wait in order. Each shard has its own gate, so one that is away
- * holds up no other. Any thread.
+ * Limits the calls that a node has in progress at each shard. Further calls wait in order. Each shard has its own gate,
+ * so an unreachable shard holds up no other. Any thread.
  */
 final class Gates {
     private final List<Gate> gates;
@@ -31,7 +31,7 @@ final class Gates {
             free = callsMax;
         }
 
-        /** Runs a task on a loop when it is its turn. Each task must lead to one call of {@link #leave}. */
+        /** Runs a task on a loop once a slot is free. Each task must lead to one call of {@link #leave}. */
         synchronized void enter(EventLoop loop, Runnable task) {
             if (free > 0) {
                 free--;

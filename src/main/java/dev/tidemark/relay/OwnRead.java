@@ -15,11 +15,14 @@ import io.vertx.core.Promise;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reads for one subscriber that the ring can't serve: a page at a time, when there is room and the shard's gate lets it.
- * Belongs to the subscriber's loop.
+ * Reads for one subscriber that the ring can't serve: a page at a time, when memory has room and the shard's gate has a
+ * free slot. Belongs to the subscriber's loop.
  */
 final class OwnRead {
-    /** Failed reads in a row after which the subscription ends. Those while the owner or its live log is away don't count. */
+    /**
+     * Number of consecutive failed reads after which the subscription ends. Failures while the owner or its live log is
+     * unreachable don't count.
+     */
     private static final int ATTEMPTS_MAX = 30;
 
     private final Relays relays;
@@ -40,9 +43,9 @@ final class OwnRead {
     private long retryMs = Relay.RETRY_MS_MIN;
     private boolean resting;
 
-    /** The relay's news when the last read began. */
+    /** The relay's state when the last read began. */
     private Relay.@Nullable News seen;
-    /** True if the last read came to the stream's end. Only other news are a reason to read again then. */
+    /** True if the last read reached the stream's end. The next read then waits until the relay's state changes. */
     private boolean atEnd;
 
     OwnRead(Relays relays, Branch branch, Feed feed, Runnable wake) {
@@ -81,7 +84,7 @@ final class OwnRead {
         return taken;
     }
 
-    /** Asks for the page behind a cursor, unless that would be in vain for now. */
+    /** Requests the page after a cursor, unless a read is in progress or would be useless now. */
     @SuppressWarnings("ReferenceEquality") // each page of the relay makes new news
     void request(Cursor at, Subscriber subscriber) {
         if (!isBusy() && !resting && !(atEnd && seen == branch.relay.news())) {
@@ -158,7 +161,7 @@ final class OwnRead {
         retryMs = Math.min(2 * retryMs, relays.pace.retryMs());
     }
 
-    /** A read under way ends first, because it holds a place in the gate. */
+    /** Ends the reads. A read in progress finishes first, because it holds a slot of the gate. */
     void close() {
         closed = true;
         page = null;

@@ -16,14 +16,15 @@ import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Events and gaps that take a subscriber from one cursor to another. Immutable, so that all subscribers of a node can share it.
+ * Events and gaps that take a subscriber from one cursor to another. Immutable, so that all subscribers of a node can
+ * share it.
  *
  * @param pieces the calls of the subscriber, in order
- * @param earliest the stream's oldest event, to tell with gaps
+ * @param earliest the stream's oldest event, to report with gaps
  * @param provisionalMax highest id among the provisional events; {@link Position#ZERO} if there are none
  */
 record Parcel(Cursor before, List<Piece> pieces, Cursor after, Position earliest, Position provisionalMax) {
-    /** Events, or else a gap, and the cursor behind. */
+    /** Either events or a gap, and the cursor after them. */
     record Piece(List<Slice> events, @Nullable Gap gap, Cursor after) {}
 
     static Parcel of(Places places, Cursor before, ReadPage page, Position earliest) {
@@ -107,8 +108,8 @@ record Parcel(Cursor before, List<Piece> pieces, Cursor after, Position earliest
     }
 
     /**
-     * The parcel for a subscriber that has more than {@link #before} stands for. Leaves out what the subscriber has. The other events get
-     * cursors that cover this too, so that a resume from them repeats nothing.
+     * The parcel for a subscriber that is already past {@link #before}. Leaves out the events that the subscriber has.
+     * The other events get cursors that also cover {@code at}, so that a resume from them repeats nothing.
      */
     Parcel forReaderAt(Places places, Cursor at) {
         ChunkBuilder kept = ChunkBuilder.inGivenOrder(at.generation(), 16, 4 << 10);
@@ -132,7 +133,10 @@ record Parcel(Cursor before, List<Piece> pieces, Cursor after, Position earliest
         return of(places, at, events, gaps, places.union(after, at), earliest);
     }
 
-    /** A gap that begins below its page is a loss somewhere among events. Such a gap is told at its end, and whole. */
+    /**
+     * The part of a gap that a subscriber hasn't got yet. A gap that begins below its page is a loss somewhere among
+     * events; such a gap is reported whole, at its end.
+     */
     private static Optional<Gap> untold(Gap gap, Position pageFrom, Position told) {
         if (Places.isBehind(gap, told)) {
             return Optional.empty();

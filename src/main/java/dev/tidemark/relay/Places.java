@@ -10,12 +10,13 @@ import java.util.Collections;
 import java.util.List;
 
 /**
- * Compares and combines the cursors of one stream, by the events that a reader at each has. {@link Feed} defines these.
+ * Compares and combines the cursors of one stream, by the events that a reader at each has. {@link Feed} defines which
+ * events those are.
  *
  * @param parts number of the stream's stripes or members
  */
 record Places(int parts) {
-    /** True if a reader at this position has passed the gap. An empty gap belongs to the event behind it. */
+    /** True if a reader at this position has passed the gap. An empty gap belongs to the event after it. */
     static boolean isBehind(Gap gap, Position position) {
         return gap.from().isBefore(position) && !gap.to().isAfter(position);
     }
@@ -40,7 +41,10 @@ record Places(int parts) {
         return !id.isAfter(idsThrough(at, part)) || !chunk.entry(i).isAfter(floor(at, part));
     }
 
-    /** True if a reader has all that a reader at {@code other} has. May say false although the two differ in no event. */
+    /**
+     * True if a reader has all events that a reader at {@code other} has. May return false although the two differ in
+     * no event.
+     */
     boolean covers(Cursor at, Cursor other) {
         if (other.position().isAfter(at.position())) {
             return false;
@@ -54,7 +58,7 @@ record Places(int parts) {
         return true;
     }
 
-    /** The place of a reader that has the events of both. */
+    /** The cursor of a reader that has the events of both. */
     Cursor union(Cursor one, Cursor other) {
         if (covers(one, other)) {
             return one;
@@ -70,20 +74,21 @@ record Places(int parts) {
         return new Cursor(one.generation(), Position.max(one.position(), other.position()), floors);
     }
 
-    /** The index of the floor up to which a member's gaps were told; -1 if only the position counts. */
+    /** The index of the floor up to which a member's gaps were reported; -1 if only the position counts. */
     private int gapFloor(Cursor at, Gap gap) {
         int size = at.floors().size();
         return gap.member() == Gap.NO_MEMBER || size < parts ? -1 : size - parts + gap.member();
     }
 
-    /** The position up to which a reader was told of gaps like this one. */
+    /** The position up to which gaps of this gap's member were reported to a reader. */
     Position told(Cursor at, Gap gap) {
         int index = gapFloor(at, gap);
         return index < 0 ? at.position() : Position.max(at.position(), floor(at, index));
     }
 
     /**
-     * Moves a cursor behind a gap, as far as a later cursor vouches for that. No event or gap below the gap's end may be left to give.
+     * Moves a cursor past a gap, as far as a later cursor confirms that. Every event and gap below the gap's end must
+     * have been delivered.
      */
     Cursor past(Cursor at, Gap gap, Cursor later) {
         if (!gap.to().isAfter(later.position())) {

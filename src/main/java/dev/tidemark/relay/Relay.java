@@ -15,14 +15,14 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Follows one stream in one view for all subscribers of a node: reads one {@link Feed} into a {@link Ring}, and tells a {@link Branch} on
- * each event loop. Runs on the loop of its first subscriber.
+ * Follows one stream in one view for all subscribers of a node: reads one {@link Feed} into a {@link Ring}, and
+ * notifies a {@link Branch} on each event loop. Runs on the loop of its first subscriber.
  *
- * <p>A parcel stays in the ring until every branch has offered it to its subscribers, and the relay reads only a little ahead of that. So a
- * subscriber that takes what it is offered never falls behind, however small the ring is.
+ * <p>A parcel stays in the ring until every branch has offered it to its subscribers, and the relay reads only a little
+ * ahead of that. So a subscriber that accepts every offer never falls behind, however small the ring is.
  */
 final class Relay {
-    /** Longest wait of a call for news. The seam of heartbeats may be as old as this. */
+    /** Longest wait of a long poll. The seam in heartbeats may be as old as this. */
     static final long POLL_MS = 3_000;
 
     /** Pause after a first failure. It doubles with each further one. */
@@ -35,7 +35,7 @@ final class Relay {
     /**
      * The relay's state after a page.
      *
-     * @param call number of the feed's call that gave the page; 0 before the first
+     * @param call number of the feed's call that returned the page; 0 before the first
      * @param bounded true if the stream had nothing more
      */
     record News(Ring ring, Ring.Head head, Seam seam, long call, boolean bounded) {}
@@ -47,7 +47,7 @@ final class Relay {
 
     private final Relays relays;
     private final EventLoop loop;
-    /** True while the relay waits for the branches. The thread that resets it has the relay go on. */
+    /** True while the relay waits for the branches. The thread that resets the flag resumes the relay. */
     private final AtomicBoolean stalled = new AtomicBoolean();
 
     // Written on the relay's loop, read on any.
@@ -189,7 +189,7 @@ final class Relay {
         return least;
     }
 
-    /** Tells that a branch has offered more, or has left. Any thread. */
+    /** Called when a branch has offered more parcels, or has left. Any thread. */
     void branchMoved() {
         News last = news;
         if (last != null) {

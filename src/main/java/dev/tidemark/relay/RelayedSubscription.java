@@ -21,8 +21,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Takes one subscriber through a stream that a {@link Relay} follows. The subscriber is served from the relay's ring whenever that has all
- * it lacks, and by an {@link OwnRead} until then.
+ * Takes one subscriber through a stream that a {@link Relay} follows. The subscriber is served from the relay's ring whenever
+ * the ring has all events that the subscriber lacks, and by an {@link OwnRead} until then.
  *
  * <pre>
  *  CATCHING_UP ──at the tail, caughtUp──> FOLLOWING
@@ -56,9 +56,11 @@ final class RelayedSubscription implements Subscription {
     private State state = State.RESOLVING;
     private @Nullable Begun begun;
     private Cursor at = Subscription.NOWHERE;
-    /** The place in the ring; null outside of it. */
+    /** The subscriber's position in the ring; null while the ring can't serve the subscriber. */
     private Ring.@Nullable Mark mark;
-    /** True if the subscriber has nothing beyond its place in the ring, so that it can take the ring's parcels as they are. */
+    /**
+     * True if the subscriber has nothing beyond its position in the ring, so that the ring's parcels need no filtering.
+     */
     private boolean inStep;
 
     private @Nullable OwnRead own;
@@ -92,7 +94,7 @@ final class RelayedSubscription implements Subscription {
         return state == State.CLOSED;
     }
 
-    /** Does all that can be done now. */
+    /** Runs all steps that are possible now. */
     void run() {
         runAgain = true;
         if (!running) {
@@ -188,7 +190,10 @@ final class RelayedSubscription implements Subscription {
         }
     }
 
-    /** The ring may have events from before their erasure. A missing member may have erased any that is final. */
+    /**
+     * True if the subscriber may use the ring, which may hold events from before their erasure. A missing member may
+     * have erased any event that is final.
+     */
     private boolean hasPassedErased(Seam seam) {
         Seam.Erased erased = seam.erased();
         return state == State.FOLLOWING
@@ -262,7 +267,10 @@ final class RelayedSubscription implements Subscription {
         }
     }
 
-    /** True if a subscriber at the end of the ring has all that was stored when it began. The relay may be a moment behind the stream. */
+    /**
+     * True if a subscriber at the end of the ring has all events that were stored at its start. The relay may lag a
+     * moment.
+     */
     private boolean hasAllSinceStart(Begun of, Relay.News news) {
         Seam then = of.start.seam();
         boolean live = request.view() == View.LIVE;

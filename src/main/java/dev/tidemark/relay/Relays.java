@@ -18,14 +18,16 @@ import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Supplier;
 
 /**
- * The subscriptions of a node, to streams of any node. Has one {@link Relay} for each stream and view with subscribers. Any event loop.
+ * The subscriptions of a node, to streams of any node. Has one {@link Relay} for each stream and view with subscribers.
+ * Any event loop.
  *
- * <p>The rings share a bound in equal parts. A relay notices within {@link Relay#POLL_MS} that its part has shrunk.
+ * <p>The rings share one memory limit in equal parts. A relay notices within {@link Relay#POLL_MS} that its part has
+ * shrunk.
  */
 public final class Relays {
     static final String LATEST = "latest";
 
-    /** The things that a node knows of a stream's owner without a call. Any thread. */
+    /** A node's local knowledge of a stream's owner. Any thread. */
     public interface Owners {
         /** True if some node serves the stream now. */
         boolean isServed(StreamName name);
@@ -38,7 +40,7 @@ public final class Relays {
      * @param bytesMax bound for the rings of all relays
      * @param ringBytesMax bound for one ring
      * @param shards number of the cluster's shards
-     * @param callsMax most starts under way at a shard, and most reads of subscribers that are behind their ring
+     * @param callsMax most starts under way at a shard, and most reads of subscribers that their ring can't serve
      */
     public record Options(long bytesMax, long ringBytesMax, int shards, int callsMax, ReadPace pace) {
         /** Divisor of {@code memory.max}: the rings may take one such part. */
@@ -137,7 +139,7 @@ public final class Relays {
         }
     }
 
-    /** Gives the next subscriber of the stream a new relay. */
+    /** Removes a relay, so that the stream's next subscriber gets a new one. */
     synchronized void forget(Relay relay) {
         relays.remove(relay.key, relay);
     }
@@ -175,7 +177,7 @@ public final class Relays {
         return subscriptions.get();
     }
 
-    /** Number of subscriptions that are given history, from their start or because they fell behind. */
+    /** Number of subscriptions that are catching up, from their start or because they fell behind. */
     public long subscriptionsBehind() {
         return behind.get();
     }

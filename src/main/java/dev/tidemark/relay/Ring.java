@@ -14,8 +14,8 @@ import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The last parcels of a relay, numbered from 0. The relay's loop adds; any thread reads and trims. A subscriber's place in the ring is the
- * number of its next parcel.
+ * The last parcels of a relay, numbered from 0. The relay's loop adds; any thread reads and trims. A subscriber's
+ * position in the ring is the number of its next parcel.
  */
 final class Ring {
     /** Heap of a parcel without its events, roughly. */
@@ -30,10 +30,10 @@ final class Ring {
      */
     record Head(long end, long events, Cursor cursor, Position highest) {}
 
-    /** A place in the ring, and the number of events before it. */
+    /** A position in the ring, and the number of events before it. */
     record Mark(long number, long events) {}
 
-    /** Parcels that are given at once, and the place behind them. */
+    /** Parcels that are delivered together, and the position after them. */
     record Batch(Parcel parcel, Mark next) {}
 
     private record Slot(Parcel parcel, long eventsBefore, int events, long jsonBytes, long heapBytes) {}
@@ -115,7 +115,10 @@ final class Ring {
         return sum >= bytesMin;
     }
 
-    /** The newest place from which a reader at this cursor misses nothing; null if the reader lacks something that isn't here. */
+    /**
+     * The newest position from which a reader at this cursor misses nothing; null if the reader needs events that have
+     * left the ring.
+     */
     synchronized @Nullable Mark placeOf(Cursor at) {
         if (places.covers(at, head.cursor)) {
             return new Mark(head.end, head.events);
@@ -135,7 +138,10 @@ final class Ring {
         return new Mark(covered, slot(covered).eventsBefore);
     }
 
-    /** The parcel with a number, joined with those that follow below {@code end} and fit into a batch; null if it has left the ring. */
+    /**
+     * The parcel with a number, joined with those that follow below {@code end} and fit into a batch; null if that
+     * parcel has left the ring.
+     */
     synchronized @Nullable Batch batch(long number, long end, ReadPace pace) {
         if (number < first) {
             return null;

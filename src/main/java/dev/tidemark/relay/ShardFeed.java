@@ -16,11 +16,17 @@ import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** Reads a stream by long polls at its shard. The cursor is all that a call needs, so any owner of the shard can answer the next one. */
+/**
+ * Reads a stream by long polls at its shard. The cursor is all that a call needs, so any owner of the shard can serve
+ * the next one.
+ */
 final class ShardFeed implements Feed {
-    /** Longest wait while something is away. Nothing tells a waiting call that an archive or the right owner is back. */
+    /**
+     * Longest wait while something is unreachable. Nothing notifies a waiting call when an archive or the right owner
+     * is back.
+     */
     private static final long AWAY_WAIT_MS = 500;
-    /** Pause after an answer that came at once, but had no news. */
+    /** Pause after a response that came at once, but had nothing new. */
     private static final long PAUSE_MS = 20;
 
     private final ShardReads shard;
@@ -106,7 +112,7 @@ final class ShardFeed implements Feed {
         return reachable;
     }
 
-    /** The shard keeps nothing for a feed, and a waiting call ends by itself. */
+    /** Does nothing: the shard keeps no state for a feed, and a waiting call ends by itself. */
     @Override
     public void close() {}
 }

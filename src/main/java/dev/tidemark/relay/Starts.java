@@ -9,8 +9,8 @@ import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 
 /**
- * Finds the starts of subscriptions, a few at a time. Equal requests that wait on one event loop share a call. None joins a call that has
- * begun, because its answer may be older than the request.
+ * Finds the starts of subscriptions, a few at a time. Equal requests that wait on one event loop share a call. No
+ * request joins a call that has begun, because that call's response may be older than the request.
  */
 final class Starts {
     private record Key(EventLoop loop, StreamName name, SubscribeRequest request) {}

@@ -7,9 +7,9 @@ public final class LinkFigures {
     /** Calls that were sent to other nodes. */
     public final LongAdder calls = new LongAdder();
 
-    /** Bytes of the calls and answers that were sent. */
+    /** Bytes of the calls and responses that were sent. */
     public final LongAdder sentBytes = new LongAdder();
 
-    /** Events that came in answers. */
+    /** Events that came in responses. */
     public final LongAdder payloads = new LongAdder();
 }

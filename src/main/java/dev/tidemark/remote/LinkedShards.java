@@ -31,7 +31,7 @@ public final class LinkedShards implements Shards {
     public static final int POLLS_MAX = OutgoingLink.CALLS_MAX / 2;
 
     private static final @Nullable Object[] NO_ARGUMENTS = {};
-    /** Time in which a shard that has left may still answer a call that can't be repeated. */
+    /** Time in which a shard that has left may still respond to a call that can't be repeated. */
     private static final long LEFT_MS = 1_000;
 
     public final LinkFigures figures = new LinkFigures();
@@ -127,7 +127,7 @@ public final class LinkedShards implements Shards {
         return result.future();
     }
 
-    /** The state of a call that has got no answer so far, and could be repeated. */
+    /** The {@code stored} field to report if a call that could be repeated never gets a response. */
     private static Problem.Stored beforeAnswer(Frames.Call call) {
         return call.operation().runsOnce() ? Problem.Stored.NO : Problem.Stored.UNKNOWN;
     }
@@ -147,7 +147,10 @@ public final class LinkedShards implements Shards {
         };
     }
 
-    /** Fails with a problem if that is the answer, and with anything else if the call should be repeated. */
+    /**
+     * Makes one attempt. A {@link Problem} is the call's final result; any other failure means that the call should be
+     * repeated.
+     */
     private Future<?> attempt(Frames.Call call) {
         int shard = call.shard();
         if (places.isHere(shard)) {
@@ -227,7 +230,10 @@ public final class LinkedShards implements Shards {
 
     // ---- calls to the shards of this node
 
-    /** A shard refuses some calls before it is known to have left, so a failure counts only if the shard is still here. */
+    /**
+     * Calls a shard of this node. A shard refuses some calls before it is known to have left, so a failure counts only
+     * if the shard is still here.
+     */
     private Future<?> here(Frames.Call call) {
         ServedShard shard = ports.served().get(call.shard());
         if (shard == null || !places.isHere(call.shard())) {
@@ -245,7 +251,7 @@ public final class LinkedShards implements Shards {
     }
 
     /**
-     * Answers the calls that another node sends over a connection. Called on the connection's context.
+     * Serves the calls that another node sends over a connection. Called on the connection's context.
      *
      * @param stop cuts the connection when it completes
      * @return completes when the connection has ended

@@ -56,7 +56,7 @@ public final class LocalReads implements ShardReads {
                 : read.apply(stream);
     }
 
-    /** Runs a read by name, unless it would take a member for its whole stream. */
+    /** Runs a read by name, unless the name has only a member of a spread stream here. */
     private <T> Future<T> whole(StreamName name, Supplier<Future<T>> read) {
         LiveStream stream = streams.find(name);
         Problem refusal = stream == null ? null : ShardReads.refusalAsWhole(stream);
@@ -90,8 +90,9 @@ public final class LocalReads implements ShardReads {
     }
 
     /**
-     * Gives a cursor without floors its position as floors. That stands for the same events, because an event's id is never above its entry
-     * id. Without floors, each poll would go through all arrivals in memory to find the provisional ones.
+     * If the request's cursor has no floors, adds its position as floors. The new cursor stands for the same events,
+     * because an event's id is never above its entry id. Without floors, each poll would go through all arrivals in
+     * memory to find the provisional ones.
      */
     private static ReadRequest withFloors(LiveStream stream, ReadRequest request) {
         boolean provisional = request.view() == View.LIVE
@@ -115,7 +116,7 @@ public final class LocalReads implements ShardReads {
                 request.filter());
     }
 
-    /** Keeps events that don't match from crossing the network. */
+    /** Applies the request's filter, so that events that don't match needn't cross the network. */
     private static ReadPage thinned(ReadPage page, ReadRequest request) {
         String filter = request.filter();
         if (filter == null) {

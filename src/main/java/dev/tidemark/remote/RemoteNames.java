@@ -42,7 +42,10 @@ public final class RemoteNames implements StreamNames {
         return failure instanceof Problem problem && problem.kind() == Problem.Kind.NOT_IMPLEMENTED;
     }
 
-    /** Works without Redis. So an owner that hasn't noticed a take-over answers too, and lacks the streams created since. */
+    /**
+     * Lists the names of all shards. Works without Redis, so an owner that hasn't noticed a take-over responds too,
+     * without the streams created since.
+     */
     @Override
     public Future<List<String>> list(List<String> prefixes, String after, int limit) {
         return fromEach(shard -> shard.names(prefixes, after, limit))
@@ -53,7 +56,7 @@ public final class RemoteNames implements StreamNames {
                         .toList());
     }
 
-    /** The names for reads of many streams. Each shard's are counted by themselves. */
+    /** The names for reads of many streams. Each shard's names are counted separately. */
     public ManyReads.Names forManyReads(EventLoop.Current loops) {
         return new ManyReads.Names() {
             @Override
@@ -105,7 +108,10 @@ public final class RemoteNames implements StreamNames {
                 .map(counts -> counts.stream().mapToLong(Long::longValue).sum());
     }
 
-    /** An owner of an older version can't be asked. Its streams count as ones that don't expire, as on its own port. */
+    /**
+     * The time until a stream expires. An owner of an older version lacks this call; its streams count as never
+     * expiring, as on its own port.
+     */
     @Override
     public Future<Long> expiresInMs(StreamName name) {
         return shards.at(Shards.home(name, shards.count()), ShardReads.class)

@@ -77,14 +77,14 @@ public final class RemoteReads implements Reads {
         return orOlder(of(name).await(name, after, waitMs), () -> Future.succeededFuture(Quiet.NO));
     }
 
-    /** Takes another way if the owner's version lacks a call. */
+    /** Falls back to {@code instead} if the owner's version lacks a call. */
     private static <T> Future<T> orOlder(Future<T> call, Supplier<Future<T>> instead) {
         return call.recover(cause -> cause instanceof Problem problem && problem.kind() == Problem.Kind.NOT_IMPLEMENTED
                 ? instead.get()
                 : Future.failedFuture(cause));
     }
 
-    /** With several shards, each collection is spread. */
+    /** The progress of a collection that isn't spread. Null with several shards, where each collection is spread. */
     @Override
     public @Nullable Future<Collected> collected(StreamName name, long waitMs) {
         return shards.count() > 1

@@ -9,12 +9,15 @@ import dev.tidemark.read.ReadRequest;
 import dev.tidemark.read.Reads;
 import io.vertx.core.Future;
 
-/** A scan of which the shard remembers nothing: each page is the first page of the rest of the range. So it goes on at the next owner. */
+/**
+ * A scan of which the shard remembers nothing: each page is the first page of the rest of the range. So the scan
+ * continues at the next owner.
+ */
 final class RemoteScan implements Reads.Scan {
-    /** Most bytes of JSON that one call asks for. Small answers wait behind a large one on the same link. */
+    /** Most bytes of JSON that one call asks for. Small responses must wait for a large one on the same link. */
     private static final long PAGE_BYTES_MAX = 4 << 20;
 
-    /** A rising read ends once it is here, however fast the stream grows. */
+    /** The position at which a rising read ends, however fast the stream grows. */
     private final Position end;
 
     private Rest rest;
@@ -60,7 +63,7 @@ final class RemoteScan implements Reads.Scan {
             return shard.page(extent.stream(), request, eventsMax, bytesMax, 0).map(ShardReads.Page::page);
         }
 
-        /** Events that are removed while the read is under way are a gap, and no reason to refuse it. */
+        /** The range after a cursor. Events that are removed during the read are a gap, and don't fail the read. */
         @Override
         public Rest behind(Cursor cursor, int given) {
             boolean falls = request.descending();

@@ -12,15 +12,17 @@ import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
-/** The calls that a shard takes while this node serves it. Any thread. */
+/** Runs the calls to a shard while this node serves the shard. Any thread. */
 public final class ServedShard {
-    /** The failure of a call whose shard isn't here, or has left before it answered. */
+    /** The failure of a call whose shard isn't here, or has left before it responded. */
     @SuppressWarnings("StaticAssignmentOfThrowable") // it has no stack trace
     public static final Away AWAY = new Away();
 
     private final Map<Class<?>, Object> calls;
 
-    /** The results that callers wait for, by number. So the order in which they fail is the same in each run. */
+    /**
+     * The results that callers wait for. The keys are numbers, so that the results fail in the same order in each run.
+     */
     private final Map<Long, Promise<?>> open = new ConcurrentHashMap<>();
 
     private final AtomicLong numbers = new AtomicLong();
@@ -46,7 +48,7 @@ public final class ServedShard {
         return registered.cast(Objects.requireNonNull(calls.get(registered)));
     }
 
-    /** A failure as callers get it. */
+    /** Converts a failure to the problem that callers get. */
     public static Problem problem(Throwable failure) {
         return failure instanceof Problem problem
                 ? problem
@@ -54,7 +56,7 @@ public final class ServedShard {
                         .causedBy(failure);
     }
 
-    /** Ends the calls under way, because a shard that stops may never answer them. */
+    /** Fails the calls in progress, because a shard that stops may never complete them. */
     public void leave() {
         left = true;
         open.values().forEach(result -> result.tryFail(AWAY));
@@ -88,7 +90,7 @@ public final class ServedShard {
     /**
      * Runs a call that is marked with {@link RunsOnce}. Fails with {@link #AWAY} only if the call had no effect.
      *
-     * @param patience begins the time in which a shard that has left may still answer
+     * @param patience starts the timer within which a shard that has left may still respond
      */
     Future<?> callOnce(
             Operation operation, @Nullable Object[] arguments, CallerContext callers, Supplier<Future<?>> patience) {
@@ -113,7 +115,7 @@ public final class ServedShard {
         return result.future();
     }
 
-    /** True for a refusal that another owner of the shard might not give. */
+    /** True for a refusal that stored nothing, so that another owner of the shard might accept the call. */
     static boolean storedNothing(Throwable failure) {
         return failure instanceof Problem problem
                 && problem.kind() == Problem.Kind.UNAVAILABLE

@@ -7,7 +7,10 @@ import io.vertx.core.Future;
 import io.vertx.core.Promise;
 import java.util.function.Supplier;
 
-/** Repeats a call that hasn't reached its shard, until the shard answers or {@code cluster.hold} is over. Runs on the caller's context. */
+/**
+ * Repeats a call that hasn't reached its shard, until the shard responds or {@code cluster.hold} is over. Runs on the
+ * caller's context.
+ */
 final class ShardCall {
     private static final long PAUSE_MS_MIN = 10;
 
@@ -27,8 +30,9 @@ final class ShardCall {
     /**
      * A call whose first attempt has just failed.
      *
-     * @param stored is told if the shard is never reached
-     * @param attempt fails with a {@link Problem} if that is the answer, and with anything else if the shard wasn't reached
+     * @param stored is reported if the shard is never reached
+     * @param attempt fails with a {@link Problem} if that is the shard's response, and with anything else if the shard
+     *     wasn't reached
      */
     ShardCall(
             int shard,
@@ -47,7 +51,10 @@ final class ShardCall {
         untilNs = clock.monotonicNs() + holdMs * 1_000_000;
     }
 
-    /** Decides after the pause, because this process may stand still for much longer. */
+    /**
+     * Handles a failed attempt. Checks the deadline after the pause, because this process may be suspended for much
+     * longer than the pause.
+     */
     void failed(Throwable failure) {
         if (failure instanceof Problem) {
             result.fail(failure);

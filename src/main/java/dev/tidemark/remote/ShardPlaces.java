@@ -2,7 +2,7 @@ package dev.tidemark.remote;
 
 import org.jspecify.annotations.Nullable;
 
-/** The places of a cluster's shards, as far as calls need them. Any thread. */
+/** The locations of a cluster's shards, as far as calls need them. Any thread. */
 public interface ShardPlaces {
     int shards();
 
@@ -10,7 +10,7 @@ public interface ShardPlaces {
     @Nullable
     String url(int shard);
 
-    /** The thing that a shard waits for, in words; empty if none is known. */
+    /** A description of the event that a shard waits for; empty if none is known. */
     default String awaited(int shard) {
         return "";
     }
@@ -21,12 +21,12 @@ public interface ShardPlaces {
     /** False if the node that serves the shard now has a version without links. */
     boolean takesCalls(int shard);
 
-    /** True if no living node has the URL, so that nobody should wait for an answer from there. */
+    /** True if no living node has the URL, so that no call should wait for a response from there. */
     boolean isDead(String url);
 
-    /** Tells that a node refused a connection. */
+    /** Reports that a node refused a connection. */
     void refused(String url);
 
-    /** Tells that a node no longer has a shard that this map gives it. */
+    /** Reports that a node doesn't have a shard that this map assigns to it. */
     void outdated();
 }

@@ -27,25 +27,26 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The reads that a shard does for any node. The shard remembers nothing between two calls, so a reader goes on at the next owner. A member of
- * a spread stream is read like an ordinary stream, but only by its id: see {@link #refusalAsWhole}. A call with a {@link StreamId} fails with "not found" if the name has another generation.
+ * The reads that a shard does for any node. The shard remembers nothing between two calls, so a reader can continue at
+ * the next owner. A member of a spread stream is read like an ordinary stream, but only by its id: see {@link
+ * #refusalAsWhole}. A call with a {@link StreamId} fails with "not found" if the name has another generation.
  */
 public interface ShardReads {
-    /** Opens a stream, and tells where it stands. */
+    /** Opens a stream, and returns its state. */
     Future<StreamState> state(StreamId stream);
 
     /**
      * The first page of a read.
      *
-     * @param waitMs longest wait for a page with an event, a gap, or another cursor than {@code after}; 0 not to wait. The wait also
-     *     ends when the live log comes or goes
+     * @param waitMs longest wait for a page with an event, a gap, or another cursor than {@code after}; 0 not to wait.
+     *     The wait also ends when the live log becomes reachable or unreachable
      */
     Future<Page> page(StreamId stream, ReadRequest request, int eventsMax, long bytesMax, long waitMs);
 
     /** The first page of a read between two positions. */
     Future<ReadPage> between(StreamId stream, PositionRange range, int eventsMax, long bytesMax);
 
-    /** Checks a request as the start of a scan does, and tells how far the scan must read. */
+    /** Checks a request as the start of a scan does, and returns how far the scan must read. */
     Future<Extent> extent(StreamName name, ReadRequest request);
 
     /** See {@link dev.tidemark.read.Reads#tail}. */
@@ -99,10 +100,10 @@ public interface ShardReads {
     /**
      * The beginning of a subscription.
      *
-     * @param cursor the place after {@code first}
+     * @param cursor the position after {@code first}
      * @param fromEarliest true to begin at the earliest event, wherever that is by then
      * @param gap to announce before all events; null if there is none
-     * @param first to give before the events behind the cursor
+     * @param first to deliver before the events after the cursor
      * @param parts number of the stream's stripes or members
      * @param spread describes a spread stream, for the upstream that made this start; empty for other streams
      */
@@ -129,7 +130,8 @@ public interface ShardReads {
     }
 
     /**
-     * The refusal of a read by name, if the stream is only a member. It tells the caller what the whole stream is. Null for other streams.
+     * The refusal of a read by name, if the stream is only a member. Its fields describe the whole stream. Null for
+     * other streams.
      */
     static @Nullable Problem refusalAsWhole(LiveStream stream) {
         Membership member = stream.membership();

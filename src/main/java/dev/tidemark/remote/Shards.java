@@ -12,9 +12,10 @@ public interface Shards {
     }
 
     /**
-     * The calls that a shard takes. Each call goes to the node that serves the shard at that moment, which may be this one. While nobody
-     * does, or if the shard moves meanwhile, the call is repeated for up to {@code cluster.hold}. So every call must be harmless if it runs
-     * twice, or be marked with {@link RunsOnce}. Futures complete on the caller's context, and fail with a {@link dev.tidemark.event.id.Problem}.
+     * Returns a proxy for calls to a shard. Each call goes to the node that serves the shard at that moment, which may
+     * be this one. While no node does, or if the shard moves meanwhile, the call is repeated for up to {@code
+     * cluster.hold}. So every call must be harmless if it runs twice, or be marked with {@link RunsOnce}. Futures
+     * complete on the caller's context, and fail with a {@link dev.tidemark.event.id.Problem}.
      *
      * @param calls an interface whose methods all return futures, such as {@link ShardReads}
      */

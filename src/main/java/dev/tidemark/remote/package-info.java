@@ -1,4 +1,4 @@
-/** Calls to a shard, on whichever node of the cluster it is. */
+/** Calls to a shard, on whichever node of the cluster serves it. */
 @NullMarked
 @CheckReturnValue
 package dev.tidemark.remote;

@@ -66,13 +66,16 @@ public final class Buckets {
         events[indexOf(ms)]++;
     }
 
-    /** Adds events that nobody has seen. */
+    /** Adds an estimated number of events that weren't read. */
     void estimate(long ms, double more) {
         events[indexOf(ms)] += more;
         estimated[indexOf(ms)] = true;
     }
 
-    /** Notes that events may be missing above one position and up to another, wherever these lie. */
+    /**
+     * Marks the buckets as incomplete that lie above one position and up to another. The positions may lie outside the
+     * range.
+     */
     void lack(Position after, Position through) {
         long firstMs = Math.max(fromMs, after.next().ms());
         long lastMs = Math.min(toMs - 1, Math.max(through.ms(), after.next().ms()));

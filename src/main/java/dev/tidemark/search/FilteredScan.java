@@ -14,7 +14,7 @@ import java.util.ArrayList;
 import java.util.Deque;
 import java.util.List;
 
-/** Gives only the matches of a scan that may have others too, and counts them for the limit. */
+/** Returns only the matches of a scan that may have other events too, and counts them for the limit. */
 final class FilteredScan implements Reads.Scan {
     private final Search search;
     private final Reads.Scan thinned;
@@ -67,7 +67,7 @@ final class FilteredScan implements Reads.Scan {
                         page.skipped());
     }
 
-    /** Ends the read at an event, because the page's cursor has passed matches that aren't given. */
+    /** Ends the read at an event, because the page's cursor has passed matches that aren't returned. */
     private ReadPage cut(ReadPage page, int count) {
         List<Slice> events = descending ? last(page.events(), count) : first(page.events(), count);
         if (descending) {
@@ -82,7 +82,7 @@ final class FilteredScan implements Reads.Scan {
         List<Gap> below = page.gaps().stream()
                 .filter(gap -> gap.from().isBefore(newest.last()))
                 .toList();
-        // A rising page lacks events only behind its last one.
+        // A rising page lacks events only after its last one.
         return new ReadPage(events, below, newest.chunk().cursor(newest.to() - 1), true, false, true, page.skipped());
     }
 

@@ -19,10 +19,11 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Stands between a subscription and its subscriber, and passes on the events that match. The subscription moves on as it does without a
- * filter, so its cursor tells how far it has looked.
+ * Sits between a subscription and its subscriber, and passes on the events that match. The subscription advances as it
+ * does without a filter, so its cursor shows how far the stream was searched.
  *
- * <p>To begin with a tail, a search finds the oldest of the newest N matches. The subscription then begins just below that one.
+ * <p>To begin with a tail, a search finds the oldest of the newest N matches. The subscription then begins just below
+ * that one.
  */
 final class FilteredSubscription implements Subscription, Subscriber {
     private final Search search;
@@ -108,7 +109,7 @@ final class FilteredSubscription implements Subscription, Subscriber {
         }
     }
 
-    /** Provisional events come in any order, so each is looked at. */
+    /** Removes the older matches. Provisional events come in any order, so each is checked. */
     private static List<Slice> without(OlderMatches older, List<Slice> events) {
         List<Slice> newest = new ArrayList<>();
         for (Slice slice : events) {
@@ -139,7 +140,7 @@ final class FilteredSubscription implements Subscription, Subscriber {
 
     @Override
     public void gap(Gap gap, Position earliest) {
-        // The ids of a stream that was made anew have nothing to do with those that were searched.
+        // The ids of a recreated stream are unrelated to those that were searched.
         older = gap.reason() == Gap.Reason.RESET ? null : older;
         subscriber.gap(gap, earliest);
     }

@@ -24,9 +24,10 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Finds the newest events that match, in three steps. A tail of no events names a position up to which order is final. A rising read from
- * there gives the matches above, and the cursor behind all that it has looked at. A falling read finds the rest below. So a reader that goes
- * on from the cursor neither misses an event nor gets one again, whatever arrives meanwhile.
+ * Finds the newest events that match, in three steps. A tail of no events returns a position up to which order is
+ * final. A rising read from there returns the matches above, and the cursor after all events that it has searched. A
+ * falling read finds the rest below. So a reader that continues from the cursor neither misses an event nor gets one
+ * again, whatever arrives meanwhile.
  */
 final class FilteredTail {
     private final Search search;
@@ -44,7 +45,7 @@ final class FilteredTail {
     private long keptBytes;
 
     private long foundBytes;
-    /** True if fewer than {@code n} matches are kept, because the answer would be too large. */
+    /** True if fewer than {@code n} matches are kept, because the response would be too large. */
     private boolean full;
 
     private long searchedEvents;
@@ -73,7 +74,10 @@ final class FilteredTail {
         });
     }
 
-    /** Searches the final events. Gives the place at which the search has stopped early; null if it hasn't. */
+    /**
+     * Searches the final events, from newer to older. Returns the cursor at which the search has stopped early; null if
+     * it hasn't.
+     */
     private Future<@Nullable Cursor> below(Cursor settled) {
         Generation generation = settled.generation();
         if (full) {
@@ -89,7 +93,7 @@ final class FilteredTail {
                         : found.size() == n || last.bounded() ? null : last.cursor());
     }
 
-    /** Takes the pages of a read, and gives the last one. */
+    /** Processes all pages of a read, and returns the last one. */
     private Future<ReadPage> pages(ReadRequest request) {
         Promise<ReadPage> last = Promise.promise();
         search.scan(request)
@@ -99,7 +103,10 @@ final class FilteredTail {
         return last.future();
     }
 
-    /** The client has named no cursor, so a refusal of the search's own one would only confuse. */
+    /**
+     * Turns a changed generation into a retryable failure. The client has sent no cursor, so a refusal of the search's
+     * own cursor would confuse it.
+     */
     private Throwable retryable(Throwable failure) {
         return failure instanceof Problem problem && problem.kind() == Problem.Kind.GENERATION_CHANGED
                 ? new Problem(
@@ -177,7 +184,7 @@ final class FilteredTail {
                 new TailAnswer(
                         end.stream(), given(cursor, end.cursor().position()), whole, end.behind(), cursor, end.seam()),
                 met,
-                // A client that went on would take the result for whole.
+                // A client that continued from there would consider the result complete.
                 complete ? next : null,
                 searchedEvents,
                 incomparable,
@@ -185,8 +192,9 @@ final class FilteredTail {
     }
 
     /**
-     * The matches in the order of their ids. The cursors of the rising read follow the order of arrival, so they are replaced. One that can't
-     * name its event's place names a lower one: a reader that goes on there gets some events again, and misses none.
+     * The matches in the order of their ids. The cursors of the rising read follow the order of arrival, so they are
+     * replaced. A cursor that can't name its event's position names a lower one: a reader that continues there gets
+     * some events again, and misses none.
      */
     private List<Slice> given(Cursor end, Position settled) {
         List<Slice> events = new ArrayList<>(found.headMap(settled, true).values());

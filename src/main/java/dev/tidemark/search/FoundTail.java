@@ -9,10 +9,12 @@ import org.jspecify.annotations.Nullable;
 /**
  * The newest events that match.
  *
- * @param tail has the stream's end as its cursor. Complete only if no gap was met, and the search found all it wanted or reached the start
- * @param gaps those between the oldest place that was looked at and the end, oldest first
- * @param next the {@code before} with which a descending read goes on; null unless the search stopped early, and nothing was away
- * @param searchedEvents number of events that were looked at
+ * @param tail has the stream's end as its cursor. Complete only if no gap was met, and the search found all it wanted
+ *     or reached the start
+ * @param gaps those between the oldest searched position and the end, oldest first
+ * @param next the {@code before} with which a descending read continues; null unless the search stopped early, and
+ *     nothing was unreachable
+ * @param searchedEvents number of events that were searched
  * @param incomparable see {@link dev.tidemark.event.filter.Skipped}
  */
 public record FoundTail(

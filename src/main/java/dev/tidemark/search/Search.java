@@ -15,31 +15,32 @@ import io.vertx.core.Future;
 import java.util.function.Consumer;
 
 /**
- * The reads of one client in one stream, with one filter. A filter changes which events are given, and never ids, cursors, order or gaps.
- * A cursor tells how far the search has looked. Used on the client's event loop.
+ * The reads of one client in one stream, with one filter. A filter changes which events are returned, and never ids,
+ * cursors, order or gaps. A cursor shows how far the stream was searched. Used on the client's event loop.
  */
 public record Search(
         Reads reads, StreamName name, Filter filter, Client client, SearchFigures figures, ClientMemory memory) {
-    /** Most bytes of JSON that are filtered in one turn of an event loop, besides one event. */
+    /** Most bytes of JSON that are filtered in one time slice of an event loop, besides one event. */
     static final int TURN_BYTES = 256 << 10;
 
     static final int TURN_EVENTS = 8_192;
 
-    /** The one who waits for the result. */
+    /** The client that waits for the result. */
     public interface Client {
-        /** Runs a step on the client's event loop, after other work has had its turn. */
+        /** Runs a step on the client's event loop, after other work has run. */
         void later(Runnable step);
 
         /** False once nobody would get the result. */
         boolean isThere();
 
-        /** Counts bytes that were looked at and not sent. */
+        /** Counts bytes that were searched and not sent. */
         void skipped(long bytes);
     }
 
     /**
-     * Starts a read whose limit counts matches. The sizes that {@link Reads.Scan#next} takes count events that don't match too, so a page may
-     * be empty. A rising read of the archive looks at up to {@link Skipped#DISCOUNT} times as many bytes.
+     * Starts a read whose limit counts matches. The sizes that {@link Reads.Scan#next} takes count events that don't
+     * match too, so a page may be empty. A rising read of the archive searches up to {@link Skipped#DISCOUNT} times as
+     * many bytes.
      */
     public Future<Reads.Scan> scan(ReadRequest request) {
         return reads.scan(name, request.thinnedBy(filter)).map(thinned -> new FilteredScan(this, thinned, request));

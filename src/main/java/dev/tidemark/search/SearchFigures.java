@@ -12,12 +12,12 @@ public final class SearchFigures {
         given.add(givenEvents);
     }
 
-    /** Events that filters have looked at. Followers that share a result count once. */
+    /** Number of events that filters have tested. Followers that share a result count once. */
     public long searched() {
         return searched.sum();
     }
 
-    /** Those of them that matched. */
+    /** Number of events that matched. */
     public long given() {
         return given.sum();
     }

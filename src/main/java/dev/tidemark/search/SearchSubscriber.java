@@ -4,6 +4,9 @@ import dev.tidemark.read.Subscriber;
 
 /** The receiving end of a subscription with a filter. */
 public interface SearchSubscriber extends Subscriber {
-    /** Tells how the search for the first events has ended, before {@link #hello}. Only if the subscription begins with a tail. */
+    /**
+     * Reports the result of the search for the first events, before {@link #hello}. Called only if the subscription
+     * begins with a tail.
+     */
     void searched(FoundTail tail);
 }

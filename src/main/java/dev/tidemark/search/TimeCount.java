@@ -94,7 +94,10 @@ public final class TimeCount {
         return new Buckets(fromMs != null ? fromMs : empty ? to : Math.min(first.ms(), to), to, most);
     }
 
-    /** Events that were lost before the earliest one belong to the whole stream too. The first bucket lacks them. */
+    /**
+     * Marks the first bucket as incomplete if events were lost before the earliest one, because these belong to the
+     * whole stream too.
+     */
     private Future<Void> lookBefore() {
         Position start = Position.before(buckets.fromMs());
         return reads.scan(name, new PositionRange(Position.ZERO, start, Long.MAX_VALUE, false))
@@ -196,7 +199,10 @@ public final class TimeCount {
                 });
     }
 
-    /** Counts the events and lets go of them, because the steps of a count keep their readings until its end. */
+    /**
+     * Counts a reading's events and releases them, because the steps of a count keep their readings until the count
+     * ends.
+     */
     private void tally(Reading reading) {
         for (Slice slice : reading.events) {
             for (int i = slice.from(); i < slice.to(); i++) {
@@ -209,7 +215,7 @@ public final class TimeCount {
                 .forEach(gap -> buckets.lack(gap.from(), gap.to()));
     }
 
-    /** The beginning of a scan, up to a number of events or bytes. Other work has its turn after each page. */
+    /** The beginning of a scan, up to a number of events or bytes. Other work can run after each page. */
     private final class Reading {
         final List<Slice> events = new ArrayList<>();
         final List<Gap> gaps = new ArrayList<>();

@@ -15,9 +15,9 @@ import org.jspecify.annotations.Nullable;
 /**
  * The parts of a stream that a count has left out, and an estimate of their events.
  *
- * <p>Each stripe numbers its events. The ordinals that lie between two samples of a stripe belong to the unread parts between these
- * samples, and are shared among them by time. The estimate takes lost events and void ordinals for events, and misses the events of a stripe
- * before its first sample and after its last.
+ * <p>Each stripe numbers its events. The ordinals that lie between two samples of a stripe belong to the unread parts
+ * between these samples, and are shared among them by time. The estimate counts lost events and void ordinals as
+ * events, and misses the events of a stripe before its first sample and after its last.
  */
 final class Unread {
     /** A range of positions within one bucket; {@code after} is exclusive. */
@@ -71,7 +71,7 @@ final class Unread {
         return best == null ? null : parts.remove(best.after());
     }
 
-    /** Notes the events of one read, which has left out nothing between them. */
+    /** Records the events of one read, which has left out nothing between them. */
     void sample(List<Slice> events) {
         Map<Long, Sample> samples = new HashMap<>();
         for (Slice slice : events) {

@@ -5,7 +5,7 @@
  * among provisional events.
  *
  * <p><b>Cursors are sent at intervals of time</b>, not after a number of events. Otherwise the cursor of a quiet stream
- * would stay behind.
+ * would lag.
  */
 @NullMarked
 @CheckReturnValue

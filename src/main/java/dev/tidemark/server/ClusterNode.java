@@ -67,8 +67,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * A node of a cluster without its listeners: the heartbeat, the shards that it owns, links, relays and spread streams. Production and the
- * simulation both start this class. Each step notes in {@link StartSteps} how it is undone, and that is the node's stop.
+ * A node of a cluster without its listeners: the heartbeat, the shards that it owns, links, relays and spread streams.
+ * Production and the simulation both start this class. Each step registers in {@link StartSteps} how it is undone; the
+ * node stops by undoing the steps.
  */
 public final class ClusterNode {
     private static final Logger LOG = LoggerFactory.getLogger(ClusterNode.class);
@@ -107,7 +108,7 @@ public final class ClusterNode {
     }
 
     /**
-     * Everything behind the listeners.
+     * The parts to which the listeners pass requests.
      *
      * @param writes reach the shard of a stream on any node
      */
@@ -217,7 +218,7 @@ public final class ClusterNode {
         return admission.admit(table, redis).map(node);
     }
 
-    /** Blocks. */
+    /** Builds the parts that the listeners use. Blocks. */
     private Parts newParts(Node node, Listeners listeners) {
         ClientMemory clients = machine.memory().clients;
         shards.lookAtDisk();
@@ -282,7 +283,10 @@ public final class ClusterNode {
                         format));
     }
 
-    /** Opens the ports first, so that a node whose port is taken disturbs no shard. A stop closes them when all shards have left. */
+    /**
+     * Joins the cluster. Opens the ports first, so that a node whose port is taken disturbs no shard. A stop closes the
+     * ports when all shards have left.
+     */
     private Future<Void> join(Parts parts, Listeners listeners) {
         Node node = parts.node;
         steps.undoBy(() -> callers.here(node.end()));

@@ -178,7 +178,8 @@ final class Edges {
 
     private Future<Void> deployHttp(
             int count, Backend backend, Front.@Nullable Options front, HttpOptions options, Connections connections) {
-        // Each port has its own. Two nodes whose memory is full of bodies for the other one would wait for each other.
+        // Each port has its own memory for bodies. Otherwise two nodes whose memory is full of bodies for each other
+        // would deadlock.
         BodyMemory bodies = new BodyMemory(settings.bodiesBytesMax(), clock);
         List<Future<String>> deployments = new ArrayList<>();
         for (int i = 0; i < count; i++) {
@@ -216,7 +217,8 @@ final class Edges {
     }
 
     /**
-     * Looks at the files again and again, on a worker, until the server stops. Its workers end before its timers do.
+     * Periodically reloads tokens and certificates on a worker, until the server stops. Vert.x ends its workers before
+     * its timers.
      */
     void watchFiles(BooleanSupplier stopping) {
         Beats.next(vertx.getOrCreateContext(), FILES_LOOK_MS, () -> {

@@ -6,14 +6,14 @@ import dev.tidemark.livelog.ClusterTable;
 import dev.tidemark.livelog.redis.RedisSettings;
 import io.vertx.core.Vertx;
 
-/** The things that a node takes from outside besides its machine. The simulation has another network, and the same node. */
+/** A node's access to the network. The simulation runs the same node with another implementation. */
 public interface Network {
-    /** An instance with one event loop, for the {@link HeartbeatThread}. */
+    /** A Vert.x instance with one event loop, for the {@link HeartbeatThread}. */
     Vertx forHeartbeats();
 
     /** The cluster's table, over a new connection on a loop of that instance. */
     ClusterTable table(Vertx vertx, RedisSettings settings);
 
-    /** Called once, on the heartbeat's loop. */
+    /** The probe that checks whether other nodes are reachable. Called once, on the heartbeat's loop. */
     Probe probe();
 }

@@ -38,7 +38,7 @@ final class NodeAdmission {
         return beganWith;
     }
 
-    /** Fails with the setting that doesn't fit. */
+    /** Checks this node's settings against tier and Redis. A failure names the setting that doesn't fit. */
     Future<?> admit(ClusterTable table, RedisSettings redis) {
         String terms = "cluster " + configuration.get(ConfigurationKey.CLUSTER_NAME) + " with "
                 + configuration.get(ConfigurationKey.CLUSTER_SHARDS)
@@ -51,7 +51,10 @@ final class NodeAdmission {
                 .onSuccess(id -> keepIdentity(table, id, terms));
     }
 
-    /** Writes id and terms again if Redis has lost them. Otherwise the next node to start would set them, whatever its settings are. */
+    /**
+     * Periodically writes the cluster's id and settings again, in case Redis has lost them. Otherwise the next node to
+     * start would set them, whatever its settings are.
+     */
     private void keepIdentity(ClusterTable table, String id, String terms) {
         steps.later(
                 IDENTITY_LOOK_MS,
@@ -71,7 +74,10 @@ final class NodeAdmission {
         });
     }
 
-    /** The first call connects. That may time out on a busy machine, where a new process still loads its classes. */
+    /**
+     * Reads the cluster's id from Redis, with retries. The first call connects, which may time out on a busy machine
+     * while a new process still loads its classes.
+     */
     private Future<String> knownId(ClusterTable table, int attempts) {
         return table.id()
                 .recover(failure -> attempts > 1
@@ -81,7 +87,10 @@ final class NodeAdmission {
                         : Future.failedFuture(failure));
     }
 
-    /** Checks this node against the tier, and then against Redis ({@code agreed}). A node that is refused binds neither of them. */
+    /**
+     * Checks this node against the tier, and then against Redis ({@code agreed}). A node that is refused writes its
+     * identity to neither.
+     */
     private Future<String> identify(ClusterTable table, RedisAddress address, Supplier<Future<?>> agreed) {
         StoreUrl tier = StoreUrl.parse(configuration.get(ConfigurationKey.TIER_URL));
         return knownId(table, ATTEMPTS)

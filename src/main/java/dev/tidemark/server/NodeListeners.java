@@ -141,7 +141,10 @@ final class NodeListeners implements ClusterNode.Listeners {
                 failure));
     }
 
-    /** Checks this node's certificate again and again, because it may expire or be replaced. Gives the result of the first check. */
+    /**
+     * Checks this node's certificate periodically, because it may expire or be replaced. Returns the result of the
+     * first check.
+     */
     private Future<Void> watchTrust() {
         return trust.check(vertx, configuration.nodeUrl()).onComplete(checked -> {
             untrusted =

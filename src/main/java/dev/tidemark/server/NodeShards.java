@@ -16,7 +16,7 @@ import java.util.List;
 import java.util.function.IntSupplier;
 import java.util.function.UnaryOperator;
 
-/** Gives the shards of a node their options and their health checks. */
+/** Supplies the options and health checks of a node's shards. */
 record NodeShards(
         Vertx vertx, Configuration configuration, Clock clock, IntSupplier beganWith, UnaryOperator<ShardOptions> scale)
         implements LocalShards.Settings {
@@ -29,7 +29,7 @@ record NodeShards(
         return scale.apply(new ShardSettings(configuration, beganWith.getAsInt()).ofNode(shard, epoch));
     }
 
-    /** The node itself tells of the process, and of tokens and certificates. */
+    /** A shard's health checks. The node itself reports on the process, and on tokens and certificates. */
     @Override
     public Health health(HostedShard started) {
         ShardFigures figures = started.shard().figures();

@@ -21,7 +21,7 @@ public final class OfflineInit {
     private OfflineInit() {}
 
     /**
-     * Does one run, and returns what it has done and what comes next, as lines for people. Blocks.
+     * Copies a single server's tier once. Returns a summary and the next step, as lines for people. Blocks.
      *
      * @param from a URL, or a directory
      * @throws ConfigurationException if the settings aren't a cluster's, or don't go with {@code from}
@@ -39,13 +39,13 @@ public final class OfflineInit {
                         text(new ClusterInit(source, target, options, scratch, progress).run(), options));
     }
 
-    /** The same from a backup. */
+    /** Like {@link #run}, but copies a backup. */
     public static String restore(Configuration cluster, String backup, boolean acceptsLoss, Consumer<String> progress)
             throws IOException {
         return restore(cluster, backup, List.of(), acceptsLoss, progress);
     }
 
-    /** The same with some deleted streams; see {@link WithDeleted#of}. */
+    /** Restores a backup together with some deleted streams; see {@link WithDeleted#of}. */
     public static String restore(
             Configuration cluster, String backup, List<String> deleted, boolean acceptsLoss, Consumer<String> progress)
             throws IOException {

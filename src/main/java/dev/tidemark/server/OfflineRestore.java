@@ -39,9 +39,9 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * Makes the data directory of a new server from a backup. The archives get their place in one step at the end, so a server never finds half
- * of them. The start of the server sees that the archive is newer than the rest, and announces what may have been lost since the backup,
- * unless the operator has accepted that loss.
+ * Makes the data directory of a new server from a backup. The archives are moved into place in one step at the end, so
+ * a server never finds half of them. The start of the server sees that the archive is newer than the rest, and reports
+ * a gap for the events that may have been lost since the backup, unless the operator has accepted that loss.
  */
 public final class OfflineRestore {
     /** Everything that an interrupted restore leaves in the directory. */
@@ -57,8 +57,8 @@ public final class OfflineRestore {
      * Writes everything that the backup has. Blocks.
      *
      * @param directory made if it is missing
-     * @param report is told of each stream once that is written
-     * @param progress is told every few seconds how far the work is, in words
+     * @param report gets each stream once it is written
+     * @param progress gets a message about the progress every few seconds
      * @return the streams that were left out, in words
      * @throws ConfigurationException if the directory can't be used, or isn't empty
      * @throws IOException if the backup can't be read
@@ -72,10 +72,10 @@ public final class OfflineRestore {
     }
 
     /**
-     * The same with a choice.
+     * Writes everything that the backup has, and optionally accepts the loss since the backup.
      *
      * @param acceptsLoss true if the server is to mark no gap where the backup ends
-     * @param notes gets the progress, the deleted streams that are left out, and the result of that choice
+     * @param notes gets the progress, the deleted streams that are left out, and the result of {@code acceptsLoss}
      */
     @CanIgnoreReturnValue
     public static List<String> run(
@@ -200,7 +200,8 @@ public final class OfflineRestore {
     }
 
     /**
-     * The time of a stream's finish, or since when an adopted key is gone; {@link Long#MAX_VALUE} if the stream may go on.
+     * The time of a stream's finish, or since when an adopted key is gone; {@link Long#MAX_VALUE} if the stream may
+     * continue.
      *
      * @param isWhole true if any last event counts as the end
      */

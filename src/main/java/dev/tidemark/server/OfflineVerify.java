@@ -25,7 +25,10 @@ import java.util.function.BiConsumer;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
 
-/** The check of a data directory that no server uses. Keeps servers off while reading, and writes nothing there. All calls block; one thread. */
+/**
+ * The check of a data directory that no server uses. Locks servers out while reading, and writes nothing there. All
+ * calls block; one thread.
+ */
 public final class OfflineVerify implements AutoCloseable {
     private final DataDirectory.Reading data;
     private final StreamRecords.Listing listing;
@@ -128,7 +131,10 @@ public final class OfflineVerify implements AutoCloseable {
                 .toList();
     }
 
-    /** Checks one of {@link #streams}, and tells of each bounded part. The last one has the totals. */
+    /**
+     * Checks one of {@link #streams} in bounded steps, and reports the progress of each. The last report has the
+     * totals.
+     */
     public void check(StreamName stream, BiConsumer<Generation, CheckProgress> told) {
         StreamRecord record = listing.streams().stream()
                 .filter(known -> known.id().name().equals(stream))

@@ -27,7 +27,9 @@ import org.slf4j.LoggerFactory;
 /** A running server. {@link #start} and {@link #awaitStop} block, so they are for the main thread, never for an event loop. */
 public final class Server {
     private static final Logger LOG = LoggerFactory.getLogger(Server.class);
-    /** Time after which the log tells of a start that is still under way. It doubles up to {@link #TELL_MS_MAX}. */
+    /**
+     * Time after which the log reports a start that is still in progress. The time doubles up to {@link #TELL_MS_MAX}.
+     */
     private static final long TELL_MS_MIN = 10_000;
 
     private static final long TELL_MS_MAX = 600_000;
@@ -38,8 +40,8 @@ public final class Server {
     private static final long STOP_EXTRA_MS = 20_000;
 
     /**
-     * Netty's property for the time that an event loop may run queued tasks before it looks at the sockets again. The default is a second,
-     * the minimum 100 ms. Netty reads the property once, when the first event loop is made.
+     * Netty's property for the time that an event loop may run queued tasks before it polls the sockets again. The
+     * default is a second, the minimum 100 ms. Netty reads the property once, when the first event loop is made.
      */
     private static final String TASKS_MS = "io.netty.eventLoop.maxTaskProcessingQuantumMs";
 
@@ -54,7 +56,7 @@ public final class Server {
     private final Configuration configuration;
     private final Service service;
     private final CountDownLatch stopped = new CountDownLatch(1);
-    /** Stops the server when the JVM is told to end. */
+    /** Stops the server when the JVM shuts down. */
     private final Thread hook = new Thread(this::stop, "tidemark-stop");
     /** True once the start has ended well. A stop hook may come before that. */
     private volatile boolean ready;
@@ -71,7 +73,7 @@ public final class Server {
     }
 
     /**
-     * Starts the server, and returns when it is ready. The server stops in order when the JVM is told to end.
+     * Starts the server, and returns when it is ready. The server stops in order when the JVM shuts down.
      *
      * @throws StartException saying what prevents the start
      */
@@ -104,7 +106,10 @@ public final class Server {
         return server;
     }
 
-    /** Waits without a limit, because a start grows with the data, and a standby waits for ever. Each call to another machine has its own. */
+    /**
+     * Waits for the start without a timeout, because a start grows with the data, and a standby waits for ever. Each
+     * call to another machine has its own timeout.
+     */
     private void awaitStart(long beganNs) throws ExecutionException, InterruptedException {
         Future<Void> start = service.start();
         for (long tellMs = TELL_MS_MIN; ; tellMs = Math.min(2 * tellMs, TELL_MS_MAX)) {
@@ -136,7 +141,7 @@ public final class Server {
         configuration.hiddenRules().forEach(warning -> LOG.warn("{}", warning));
     }
 
-    /** Makes event loops. */
+    /** Creates a Vert.x instance with so many event loops. */
     private static Vertx vertx(int loops) {
         // Read files from the class path as they are. Vert.x would unpack them to a temporary folder, which a kill
         // leaves behind.

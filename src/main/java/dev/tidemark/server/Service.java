@@ -10,7 +10,7 @@ import io.vertx.core.Future;
 import io.vertx.core.Vertx;
 import java.nio.file.Path;
 
-/** A server of its own, or a node of a cluster: a process runs one or the other. */
+/** A single server, or a node of a cluster: a process runs one or the other. */
 abstract class Service {
     final Vertx vertx;
     final Configuration configuration;

@@ -25,11 +25,15 @@ import io.vertx.core.http.WebSocketConnectOptions;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Starts, uses and stops a shard that nobody needs, some times, before a node joins its cluster. Each one takes over from the one
- * before. The first one of a process loads and compiles so much that it takes seconds, and no client should have to wait for that.
+ * Starts, uses and stops a throwaway shard several times, before a node joins its cluster. Each run takes over from the
+ * one before. The first shard of a process loads and compiles so much code that its start takes seconds, and no client
+ * should have to wait for that.
  */
 final class ShardWarmUp {
-    /** Two times load all classes, and the others are for the compiler. Tests that measure no pause start many nodes, and ask for two. */
+    /**
+     * Number of runs. Two load all classes, and the others are for the compiler. Tests that measure no pause start many
+     * nodes, and ask for two.
+     */
     private static final int TIMES = Math.max(1, Integer.getInteger("tidemark.warmUps", 6));
 
     private static final StreamName NAME = new StreamName("rehearsal");
@@ -54,8 +58,9 @@ final class ShardWarmUp {
     }
 
     /**
-     * Runs in a deployment of its own, whose end takes its timers along. Fails only if a shard can't be started, and so none could. A Redis
-     * that is full refuses events, and needs this node all the more.
+     * Runs the warm-up in a deployment of its own, whose end cancels its timers. Fails only if a shard can't be
+     * started, because no real shard could start either. Refused events are no failure: a full Redis needs this node
+     * all the more.
      *
      * @param name known to this data directory alone
      */
@@ -119,7 +124,7 @@ final class ShardWarmUp {
                 .transform(flushed -> hosted.leave(true));
     }
 
-    /** Subscribers come back in the first moments of a take-over. */
+    /** Warms up subscriptions, because subscribers reconnect in the first moments of a take-over. */
     private Future<Void> subscribe(Edges server) {
         Promise<Void> caughtUp = Promise.promise();
         ClientWebSocket socket = sockets.webSocket().textMessageHandler(text -> {

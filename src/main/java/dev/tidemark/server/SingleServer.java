@@ -25,7 +25,10 @@ import java.util.List;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
-/** A server of its own: one shard on the data directory, and the ports for clients. A stop closes the ports first, then folds the rest. */
+/**
+ * A single server: one shard on the data directory, and the ports for clients. A stop closes the ports first, then
+ * folds the rest.
+ */
 final class SingleServer extends Service {
 
     private final ClientMemory clients;

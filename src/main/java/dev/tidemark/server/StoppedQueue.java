@@ -37,7 +37,7 @@ record StoppedQueue(List<StreamId> streams, Map<StreamId, ArchiveCount> bases, S
     static final StoppedQueue NONE = new StoppedQueue(List.of(), Map.of(), Set.of());
 
     /**
-     * Blocks.
+     * Reads the rows from a temporary copy. Blocks.
      *
      * @param root {@code <data>/archive}
      * @param own the records of the queue's entries and of its index
@@ -58,7 +58,9 @@ record StoppedQueue(List<StreamId> streams, Map<StreamId, ArchiveCount> bases, S
         }
     }
 
-    /** The copy takes the format from the original. Else the log would report that a directory has got a new one. */
+    /**
+     * Opens the copy with the original's format. Otherwise the log would report that a directory has got a new format.
+     */
     private static DataDirectory openLike(Path root, Path scratch) throws IOException {
         Path id = root.resolveSibling("id");
         if (Files.exists(id)) {

@@ -23,7 +23,7 @@ final class WarmUp {
 
     /** Reads some of the streams from the server at that address. Completes soon, even if the reads fail. */
     static Future<Void> run(Vertx vertx, String host, int port, boolean tls, String token, List<StreamRecord> streams) {
-        // The server knows itself by its port, not by its certificate.
+        // The server calls its own port, so the certificate needs no check.
         HttpClient client = vertx.createHttpClient(
                 new HttpClientOptions().setSsl(tls).setTrustAll(true).setVerifyHost(false));
         String self = host.equals("0.0.0.0") || host.equals("::") ? "localhost" : host;

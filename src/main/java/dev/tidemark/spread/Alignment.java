@@ -18,16 +18,18 @@ import org.jspecify.annotations.Nullable;
 /**
  * Holds a member's appends back while its ids may be out of step with those of the other members. Any event loop.
  *
- * <p>A <i>lead</i> puts ids ahead of the clock; it is named by its {@link Siblings#caughtUpMs}. One rule keeps the order between members,
- * whoever dies at whichever step: <b>nobody uses a lead until all have heard of it, and nobody who has heard of it appends without it.</b> So
- * a lead is first <i>proposed</i>, and it is <i>agreed</i> once any member sees that all have the proposal. A member with an open proposal
- * waits for that, or until the clock has caught up. A new owner asks the others before its first append, and so hears what its predecessor has
- * heard.
+ * <p>A <i>lead</i> puts ids ahead of the clock, and is identified by its {@link Siblings#caughtUpMs}. One rule keeps
+ * the order between members, whichever node dies at whichever step: <b>no member uses a lead until all know the lead,
+ * and no member that knows a lead appends without it.</b> So a lead is first <i>proposed</i>, and is <i>agreed</i> once
+ * any member sees that all have the proposal. A member with an open proposal waits for the agreement, or until the
+ * clock has caught up. A new owner queries the other members before its first append, and so learns the leads that its
+ * predecessor knew.
  *
- * <p>A member proposes only when all have just answered. While one is away, only the member that needs the lead waits.
+ * <p>A member proposes only when all have just responded. While one is unreachable, only the member that needs the lead
+ * waits.
  */
 final class Alignment {
-    /** Longest wait for an answer of the other members. */
+    /** Longest wait for a response of the other members. */
     static final long ASK_MS = 500;
 
     private static final long RETRY_MS = 50;
@@ -45,11 +47,11 @@ final class Alignment {
     /** True while the member aligns or passes on the appends that have waited. Written under the lock. */
     private volatile boolean busy;
 
-    /** True once the member has asked the others, and once all have answered. */
+    /** True once this member has queried the others; the next field is true once all have responded. */
     private volatile boolean asked;
 
     private volatile boolean answered;
-    /** The lowest time of ids that lies above what the others had then. */
+    /** The lowest time of ids that is above the positions which the other members first reported. */
     private volatile long aboveOthersMs;
 
     private record Waiting(Runnable send, Consumer<Throwable> refuse) {}
@@ -67,12 +69,12 @@ final class Alignment {
         ports = all.ports;
     }
 
-    /** The latest lead that this member has heard of. */
+    /** The latest lead that this member knows, agreed or only proposed. */
     long proposedMs() {
         return Math.max(proposedMs.get(), siblings.caughtUpMs());
     }
 
-    /** Takes the leads that another member knows. */
+    /** Records the agreed and the proposed lead that another member has reported. */
     void heard(long agreed, long proposed) {
         siblings.follow(agreed);
         proposedMs.accumulateAndGet(proposed, Math::max);
@@ -150,7 +152,7 @@ final class Alignment {
                 : all.standing(patienceMs()).compose(this::decide);
     }
 
-    /** No answer is needed once the clock has caught up, except for the first ones. */
+    /** Longest wait for responses. Only the first query needs them after the clock has caught up with the lead. */
     private long patienceMs() {
         return asked ? Math.min(ASK_MS, neededMs() - ports.clock().wallMs()) : ASK_MS;
     }
@@ -170,7 +172,7 @@ final class Alignment {
             if (siblings.caughtUpMs() < leadMs) {
                 return ports.pause(Math.min(RETRY_MS, patienceMs())).compose(later -> ask());
             }
-            // This spares the others a question. They find out by themselves if it gets lost.
+            // Reporting the agreement saves the others a query. If the message is lost, they find out by themselves.
             var unused = all.tell(news(), ASK_MS);
             return Future.succeededFuture();
         });
@@ -180,7 +182,10 @@ final class Alignment {
         return new MemberCalls.News(Position.ZERO, Position.ZERO, siblings.caughtUpMs(), proposedMs());
     }
 
-    /** This member starts above the newest event, and above the lowest frontier of the others, because Redis may have lost its own. */
+    /**
+     * Records the members' states. After the first responses, this member's ids start above the newest event and above
+     * the lowest frontier of the others, because Redis may have lost this member's own frontier.
+     */
     private void learn(Standing standing) {
         heard(standing.agreedMs(), standing.proposedMs());
         siblings.sealed(standing.frontier());

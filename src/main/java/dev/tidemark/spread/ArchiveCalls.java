@@ -7,22 +7,29 @@ import dev.tidemark.read.Verification;
 import dev.tidemark.stream.ArchiveCut;
 import io.vertx.core.Future;
 
-/** The calls that a shard takes for the archives of its members of spread streams. They fail with "not found" if it has no such member. */
+/**
+ * The calls to a shard for the archives of its members of spread streams. They fail with "not found" if the shard has
+ * no such member.
+ */
 public interface ArchiveCalls {
-    /** The sizes of a member's archive, each with as many of the oldest pieces as it takes to free that many bytes. */
+    /**
+     * The sizes of a member's files and segments. Each size lists enough of the oldest pieces to free the requested
+     * bytes.
+     */
     Future<Sizes> sizes(StreamId stream, long fileBytes, long segmentBytes);
 
-    /** Lets a member prune up to a cut. That happens a little later. The member forgets the cut when it changes its node. */
+    /** Lets a member prune up to a cut, a little later. A member that moves to another node forgets the cut. */
     Future<Void> prune(StreamId stream, ArchiveCut cut);
 
     /** The number of a member's final events above the position at which its stream begins. */
     Future<Long> lengthAbove(StreamId stream, Position begin);
 
     /**
-     * A step of a member's check. Fails with a conflict if the check has begun on another node, or has rested too long.
+     * Runs a step of a member's check. Fails with a conflict if the check has begun on another node, or was unused for
+     * too long.
      *
-     * @param check tells this check from others
-     * @param step from 0, which begins the check; the last one may be asked for again
+     * @param check identifies the check
+     * @param step from 0, which begins the check; the last one may be repeated
      */
     Future<Verification.Step> verify(StreamId stream, long check, int step);
 

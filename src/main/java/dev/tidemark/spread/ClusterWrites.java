@@ -70,7 +70,10 @@ public record ClusterWrites(Shards shards, SpreadMap spreads) implements Writes 
                         : failure));
     }
 
-    /** Goes by what this node knows of the stream, and takes the other way if the shard knows better. */
+    /**
+     * Routes an append by this node's knowledge of the stream. Tries the other route if the shard's refusal corrects
+     * that knowledge.
+     */
     private <T> Future<T> route(StreamName name, Append<T> append) {
         Spread known = spreads.known(name);
         return known == null
@@ -98,7 +101,7 @@ public record ClusterWrites(Shards shards, SpreadMap spreads) implements Writes 
         });
     }
 
-    /** Fails with "not found" if the member isn't there, so that nothing was stored. */
+    /** Calls a member's shard. Fails with "not found" if the member doesn't exist there; nothing was stored then. */
     private <T> Future<T> inMember(Spread spread, int member, Function<WriteCalls, Future<T>> call) {
         return call.apply(at(spread.name(), member)).andThen(done -> {
             if (done.failed() && Problem.isNotFound(done.cause())) {

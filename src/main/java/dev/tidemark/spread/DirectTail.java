@@ -16,7 +16,10 @@ import java.util.TreeMap;
 import java.util.function.Function;
 import java.util.stream.IntStream;
 
-/** The two phases of a tail, for a client that chooses the newest events itself. It asks each node for the members that are there. */
+/**
+ * The two phases of a tail, for a client that chooses the newest events itself. The client asks each node for that
+ * node's members.
+ */
 public final class DirectTail {
     private final SpreadMap map;
 
@@ -24,13 +27,13 @@ public final class DirectTail {
         this.map = map;
     }
 
-    /** The first phase's answers, by member. A member that is silent has none. */
+    /** The responses of the first phase, by member. A member that didn't respond has no entry. */
     public record Answers(Spread spread, SortedMap<Integer, MemberCalls.Keys> keys) {}
 
     /** Events of one member, from one id to another; both included. */
     public record Run(Position first, Position last) {}
 
-    /** The second phase's answer, without the events of the members that are missing. */
+    /** The result of the second phase, without the events of the missing members. */
     public record Found(Spread spread, List<Slice> events, List<Integer> missing) {}
 
     /** The time after which a silent member is left out. */
@@ -62,7 +65,7 @@ public final class DirectTail {
     }
 
     /**
-     * The events of some runs, in the order of these. Those of a member that is silent are left out.
+     * Fetches the events of some runs, in the order of the runs. Leaves out a member that doesn't respond.
      *
      * @param runs at most one for each member
      */
@@ -80,7 +83,7 @@ public final class DirectTail {
                 }
             }
             long share = bytesMax / Math.max(1, runs.size());
-            // A client names the runs, and not their size.
+            // The client doesn't state the size of the runs, so the maximum is reserved.
             return stream.ports
                     .memory()
                     .with(

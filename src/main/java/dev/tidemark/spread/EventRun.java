@@ -6,7 +6,7 @@ import dev.tidemark.event.chunk.Slice;
 import dev.tidemark.event.id.Position;
 import java.util.List;
 
-/** Goes through the events of some slices, none of them empty. */
+/** Iterates over the events of some slices, forwards or backwards. No slice may be empty. */
 final class EventRun {
     private List<Slice> slices;
     private final int step;
@@ -60,12 +60,12 @@ final class EventRun {
         return chunk().position(index);
     }
 
-    /** The event in a slice of its own. */
+    /** The current event, as a slice of its own. */
     Slice alone() {
         return new Slice(chunk(), index, index + 1);
     }
 
-    /** Heap that the run keeps. */
+    /** Bytes of heap that the run's slices pin. */
     long keptBytes() {
         return Pinned.bytes(slices);
     }

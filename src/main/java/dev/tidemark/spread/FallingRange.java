@@ -31,10 +31,10 @@ final class FallingRange implements Reads.Scan {
     private final @Nullable String filter;
     private final List<Part> parts;
 
-    /** False if the range has newer events than this read gives. */
+    /** False if the range has newer events than this read returns. */
     private final boolean whole;
 
-    /** The lowest event given; at first just above the range. */
+    /** The lowest event returned so far; at first just above the range. */
     private Position before;
 
     private long limit;
@@ -47,7 +47,9 @@ final class FallingRange implements Reads.Scan {
         final Deque<Gap> gaps = new ArrayDeque<>();
         Position through;
         boolean atEnd;
-        /** The last gap. Each further page that begins inside it has its rest again. */
+        /**
+         * The last gap that was queued. Each later page that begins inside that gap repeats the rest, which is ignored.
+         */
         @Nullable
         Gap reported;
 
@@ -128,7 +130,7 @@ final class FallingRange implements Reads.Scan {
                         : Future.succeededFuture(new ReadPage(List.of(), List.of(), cursor(), true, false, false)));
     }
 
-    /** Puts the pages into their parts. False if a member can't give its page now. */
+    /** Stores each page in its member's part. False if a member can't return its page now. */
     private boolean took(List<Optional<ShardReads.Page>> pages) {
         for (int member = 0; member < parts.size(); member++) {
             Part part = parts.get(member);

@@ -11,14 +11,14 @@ import java.util.Comparator;
 import java.util.Deque;
 import java.util.List;
 
-/** One member in a {@link RisingMerge}: the rest of its last page, and how far its events are known. */
+/** One member in a {@link RisingMerge}: the unmerged rest of its last page, and how far its events are known. */
 final class Lane {
     final int member;
 
-    /** The member's cursor behind its last page. */
+    /** The member's cursor after its last page. */
     Cursor fetched;
 
-    /** Every event up to here has been given, or waits in this lane. */
+    /** Every event up to here has been delivered, or waits in this buffer. */
     Position through;
 
     /** True if the last page reached the end of the member, or of the range. */
@@ -37,7 +37,7 @@ final class Lane {
         return events.isEmpty() && gaps.isEmpty();
     }
 
-    /** Takes the next page, when the lane is empty. */
+    /** Accepts the member's next page. The buffer must be empty. */
     void take(ShardReads.Page found) {
         ReadPage page = found.page();
         events = EventRun.rising(page.events());
@@ -50,7 +50,7 @@ final class Lane {
         }
     }
 
-    /** Takes a newer frontier, if the lane has had every event below that. */
+    /** Advances to a newer frontier, if every event below that frontier has been fetched and delivered. */
     void take(Seam seam) {
         if (isEmpty() && !fetched.position().isBefore(Position.min(seam.frontier(), seam.tail()))) {
             through = Position.max(through, seam.frontier());
@@ -67,7 +67,10 @@ final class Lane {
         return gapIsNext() ? gaps.element().from().next() : events.id();
     }
 
-    /** The position up to which everything of this member has been given. Provisional events lie above {@link #through}. */
+    /**
+     * The position up to which everything of this member has been delivered. Provisional events lie above {@link
+     * #through}.
+     */
     Position given() {
         if (isEmpty()) {
             return through;

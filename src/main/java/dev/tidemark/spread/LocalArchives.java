@@ -15,9 +15,9 @@ import java.util.Objects;
 import java.util.function.BooleanSupplier;
 import java.util.function.Function;
 
-/** Answers the calls about the archives of the members in one shard of this node. Any event loop. */
+/** Serves the calls about the archives of the members in one shard of this node. Any event loop. */
 public final class LocalArchives implements ArchiveCalls {
-    /** Time without a call after which a check is given up, because it keeps files open. */
+    /** Time without a call after which a check is ended, because a check keeps files open. */
     private static final long REST_MS = 60_000;
 
     private static final int CHECKS_MAX = 64;
@@ -113,7 +113,7 @@ public final class LocalArchives implements ArchiveCalls {
                 "it has moved to another node meanwhile, or its check has rested for " + REST_MS / 1_000 + " s");
     }
 
-    /** Ends a check, unless that has gone beyond a step. */
+    /** Ends a check, unless the check has advanced beyond {@code step}. */
     private synchronized void stop(long check, int step) {
         Check last = checks.get(check);
         if (last != null && last.step <= step) {

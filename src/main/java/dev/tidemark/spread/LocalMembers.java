@@ -21,7 +21,7 @@ import java.util.Optional;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
-/** Answers the calls to the members of spread streams in one shard of this node. Any event loop. */
+/** Serves the calls to the members of spread streams in one shard of this node. Any event loop. */
 public final class LocalMembers implements MemberCalls {
     private final int shard;
     private final MemberDirectory directory;
@@ -116,7 +116,7 @@ public final class LocalMembers implements MemberCalls {
         Future<Keys> keys = of(
                 id,
                 member -> state(member).compose(before -> new MemberKeys(reads, id, before, n, top, bytesMax).read(n)));
-        // The caller would take a longer wait for silence.
+        // After a longer wait, the caller would consider this member unreachable.
         return ports.within(
                 ports.tailTimeoutMs() / 2,
                 keys,

@@ -18,7 +18,7 @@ import java.util.List;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
-/** Answers the writes to one shard of this node. Any event loop. */
+/** Serves the writes to one shard of this node. Any event loop. */
 public record LocalWrites(Streams streams, Writes writes) implements WriteCalls {
 
     @Override
@@ -43,7 +43,10 @@ public record LocalWrites(Streams streams, Writes writes) implements WriteCalls 
         return refusal == null ? writes.storePart(part) : Future.failedFuture(refusal);
     }
 
-    /** Null if the stream is what the caller takes it for: whole, or a member of {@code spread}. */
+    /**
+     * The refusal of a write whose caller is wrong about the stream. Null if the stream is as expected: whole, or a
+     * member of {@code spread}.
+     */
     private @Nullable Problem refusal(@Nullable StreamId spread, StreamName name) {
         LiveStream stream = streams.find(name);
         if (stream == null || !isLiveMember(stream)) {

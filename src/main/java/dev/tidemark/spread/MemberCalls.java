@@ -11,24 +11,27 @@ import io.vertx.core.Future;
 import java.util.List;
 
 /**
- * The calls that a shard takes for its members of spread streams, besides {@link ShardReads}. A call with a {@link StreamId} fails with "not
- * found" if the shard has no such member.
+ * The calls to a shard for its members of spread streams, besides {@link ShardReads}. A call with a {@link StreamId}
+ * fails with "not found" if the shard has no such member.
  */
 public interface MemberCalls {
     /** The record of the stream that has this name in the shard, as {@link RecordText#file}; empty if there is none.
-     * Fails if the shard may have another owner by now, because members follow the answer. */
+     * Fails if the shard may have another owner by now, because members apply the response. */
     Future<String> describe(StreamName name);
 
     /** Creates, changes or deletes the shard's member of that name, so that it agrees with the head.
      *
-     * @return the head's record that the member has followed, as {@link #describe} gives it */
+     * @return the head's record that the member has applied, as {@link #describe} returns it */
     Future<String> conform(StreamName name);
 
-    /** True if the shard hasn't got a stream, and the tier tells of its deletion. Fails as {@link #describe} does, or if the tier is away. */
+    /**
+     * True if the shard doesn't have a stream, and the tier has its tombstone. Fails as {@link #describe} does, or if
+     * the tier is unreachable.
+     */
     Future<Boolean> wasDeleted(StreamId stream);
 
     /**
-     * Tells a member of the others, and asks where it stands.
+     * Reports the other members' progress to a member, and returns that member's state.
      *
      * @param waitMs longest wait for the member's frontier to arrive at the newest event; 0 not to wait
      */
@@ -52,12 +55,12 @@ public interface MemberCalls {
     Future<Position> fold(StreamId stream);
 
     /**
-     * News of the other members. No part ever comes from a client.
+     * The progress of the other members. No value ever comes from a client.
      *
-     * @param newest the newest event of the stream. The member gives no ids at or below it any more
+     * @param newest the newest event of the stream. The member assigns no ids at or below it any more
      * @param sealed a position that the frontiers of all members have passed
-     * @param caughtUpMs see {@link dev.tidemark.keeper.Siblings#caughtUpMs}; all members have heard of it
-     * @param proposedMs the same, but some members may not have heard of it; see {@link Alignment}
+     * @param caughtUpMs see {@link dev.tidemark.keeper.Siblings#caughtUpMs}; all members know this lead
+     * @param proposedMs a lead that some members may not know yet; see {@link Alignment}
      */
     record News(Position newest, Position sealed, long caughtUpMs, long proposedMs) {
         public static final News NONE = of(Position.ZERO);
@@ -68,14 +71,20 @@ public interface MemberCalls {
         }
     }
 
-    /** Where a member stands, and the highest {@code sealed}, {@code caughtUpMs} and {@code proposedMs} that it knows. */
+    /**
+     * A member's own state, and the highest {@code sealed}, {@code caughtUpMs} and {@code proposedMs} that the member
+     * knows.
+     */
     record MemberState(StreamState own, Position sealed, long caughtUpMs, long proposedMs) {}
 
     /**
-     * @param ids rising
+     * The ids of a member's newest events.
+     *
+     * @param ids in rising order
      * @param bytes size of each event's JSON
-     * @param unsureThrough events at or below this position may be missing among the ids; {@link Position#ZERO} if none are
-     * @param cursor the place in the member behind these events
+     * @param unsureThrough events at or below this position may be missing among the ids; {@link Position#ZERO} if none
+     *     are
+     * @param cursor the member's cursor after these events
      * @param before the member's state just before the ids were read
      */
     record Keys(List<Position> ids, List<Integer> bytes, Position unsureThrough, Cursor cursor, MemberState before) {}

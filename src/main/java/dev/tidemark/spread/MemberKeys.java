@@ -13,9 +13,9 @@ import io.vertx.core.Future;
 import java.util.ArrayList;
 import java.util.List;
 
-/** Reads the ids of a member's newest events, where the member is. See {@link MemberCalls#keys}. */
+/** Reads the ids of a member's newest events, on the member's node. See {@link MemberCalls#keys}. */
 record MemberKeys(Reads reads, StreamId stream, MemberCalls.MemberState before, int n, Position top, long bytesMax) {
-    /** @param asked number of events to look at, because some may lie above the top */
+    /** @param asked number of events to read; may exceed {@code n}, because some may lie above the top */
     Future<MemberCalls.Keys> read(int asked) {
         boolean live = top.equals(Position.MAX);
         return reads.tail(stream.name(), asked, live ? View.LIVE : View.SEALED, bytesMax)

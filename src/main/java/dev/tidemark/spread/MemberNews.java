@@ -44,7 +44,7 @@ public final class MemberNews {
         return members.computeIfAbsent(stream, Member::new);
     }
 
-    /** The same appends. Those to a member wait until it is aligned, and are announced. */
+    /** Wraps appends: an append to a member waits until the member is aligned, and is announced afterwards. */
     public Appends around(Appends appends) {
         return (stream, stripe, events, request, expectedEnd, order) -> {
             if (stream.membership() == null) {
@@ -57,7 +57,7 @@ public final class MemberNews {
         };
     }
 
-    /** Takes news from a reader or another member. */
+    /** Applies the progress that a reader or another member has reported. */
     void heard(KeeperStream stream, MemberCalls.News news) {
         Member member = of(stream);
         member.alignment.heard(news.caughtUpMs(), news.proposedMs());
@@ -65,7 +65,10 @@ public final class MemberNews {
         directory.reach(stream, news.newest());
     }
 
-    /** Completes a member's own state. Has its events announced if nobody has done that, as after a take-over. */
+    /**
+     * Adds the known progress of the other members to a member's own state. Schedules an announcement if the member's
+     * events had none, as after a take-over.
+     */
     MemberCalls.MemberState state(KeeperStream stream, StreamState own) {
         Member member = of(stream);
         if (member.hasNews()) {
@@ -94,7 +97,10 @@ public final class MemberNews {
             alignment = new Alignment(index, siblings, all, stream::open, stopping);
         }
 
-        /** A loss may end ahead of the clock. The others will reach that position, so they need the lead also if nobody appends here. */
+        /**
+         * Aligns once if the tail is ahead of the clock, as the end of a loss may be. The other members will reach that
+         * position, so they need the lead even without an append here.
+         */
         void alignIfAhead(Position tail) {
             if (tail.ms() > ports.clock().wallMs() && !wasAhead.getAndSet(true)) {
                 var unused = alignment.inStep(Future::succeededFuture);
@@ -111,7 +117,7 @@ public final class MemberNews {
         void announceSoon() {
             if (!announcing.get() && announcing.compareAndSet(false, true)) {
                 Position heard = siblings.reached();
-                // The members' pauses differ, so that one of them comes first and speaks for all.
+                // The members' delays differ, so that one of them comes first and announces for all.
                 ports.loops().loop().schedule(ANNOUNCE_MS + ANNOUNCE_MS * index / all.members(), () -> announce(heard));
             }
         }

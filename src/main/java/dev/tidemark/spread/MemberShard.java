@@ -11,11 +11,11 @@ import java.util.function.Function;
 /**
  * The parts that a cluster's shard has for spread streams.
  *
- * @param streams takes the place of the shard's directory for those who write
+ * @param streams replaces the shard's directory for writers
  */
 public record MemberShard(SpreadChanges streams, MemberNews news, LocalMembers calls) {
     /**
-     * Puts the parts together, and goes on with the changes that the last owner has begun.
+     * Creates the parts, and resumes the changes that the previous owner has begun.
      *
      * @param hasTombstone asks the tier whether a stream of this shard was deleted
      * @param stopping true once the shard leaves this node

@@ -13,16 +13,19 @@ import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Merges the pages of a spread stream's members, from older to newer events. An event is final once every other member is known to have none
- * below it. Other events can be given as provisional ones, and the cursor then remembers the place in each member. Asks for nothing itself; one
- * event loop.
+ * Merges the pages of a spread stream's members, from older to newer events. An event is final once every other member
+ * is known to have none below it. Other events can be delivered as provisional ones, and the cursor then has the
+ * position in each member. The caller fetches the pages. One event loop.
  */
 final class RisingMerge {
     final List<Lane> lanes;
     private final Spread spread;
     private final SpreadPlace place;
 
-    /** The highest event or end of a gap that has been given. The position doesn't go beyond, so that cursors are event ids where possible. */
+    /**
+     * The highest event or end of a gap that has been delivered. The position stays at or below this one, so that
+     * cursors are event ids where possible.
+     */
     private Position newest = Position.ZERO;
 
     RisingMerge(Spread spread, SpreadPlace start) {
@@ -50,16 +53,16 @@ final class RisingMerge {
         return place.cursor();
     }
 
-    /** The position up to which everything has been given, in an order that is final. */
+    /** The position up to which everything has been delivered, in an order that is final. */
     Position position() {
         return place.position();
     }
 
     /**
-     * Takes what can be given now.
+     * Removes and returns the events or gaps that can be delivered now.
      *
-     * @param passable tells whether events may be given as provisional ones, although an empty lane may still bring lower ones; null if only
-     *     final events are given
+     * @param passable true for an empty lane that provisional events may pass, although the lane may still get lower
+     *     ones; null to deliver only final events
      */
     Taken take(PageSize size, @Nullable Predicate<Lane> passable) {
         ChunkBuilder events = ChunkBuilder.inGivenOrder(spread.generation(), 0, 0);
@@ -79,7 +82,7 @@ final class RisingMerge {
         return new Taken(events.isEmpty() ? List.of() : List.of(events.view().slice()), gaps);
     }
 
-    /** The lane whose event or gap comes next; null if nothing can be given now. */
+    /** The lane whose event or gap comes next; null if nothing can be delivered now. */
     private @Nullable Lane next(@Nullable Predicate<Lane> passable) {
         Lane lowest = null;
         Position key = Position.MAX;

@@ -15,7 +15,7 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The facts about a spread stream that never change. Member i lies i shards behind the head.
+ * The facts about a spread stream that never change. Member i lies i shards after the head.
  *
  * @param windowed true if the stream has an acceptance window
  * @param collects true for a collection
@@ -67,7 +67,7 @@ public record Spread(StreamId id, int members, boolean windowed, boolean collect
         return id.generation();
     }
 
-    /** Generation, number of members and whether there is a window, for another node. */
+    /** Encodes the generation, the number of members and both flags, for another node. */
     public String text() {
         return generation() + " " + members + (windowed ? " windowed" : "") + (collects ? " collects" : "");
     }
@@ -82,7 +82,7 @@ public record Spread(StreamId id, int members, boolean windowed, boolean collect
                 : new Spread(new StreamId(name, generation), members, parts.group(3) != null, parts.group(4) != null);
     }
 
-    /** The stream that a {@link ShardReads#refusalAsWhole} tells of; null for other failures. */
+    /** The stream that a {@link ShardReads#refusalAsWhole} describes; null for other failures. */
     static @Nullable Spread toldBy(StreamName name, Throwable failure) {
         Map<String, Object> told = failure instanceof Problem problem ? problem.fields() : Map.of();
         return told.get("spread") instanceof Number members

@@ -31,9 +31,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The streams of a cluster's shard, for those who create, change and delete them. One write of the head's record decides about a spread stream.
- * Then the head has every member conform to that record, again and again until all have. After a take-over its successor goes on. Any event
- * loop.
+ * Creates, changes and deletes the streams of a cluster's shard. For a spread stream, one write of the head's record
+ * decides the change. The head then asks every member to apply that record, and retries until all have. After a
+ * take-over, the next owner continues. Any event loop.
  */
 public final class SpreadChanges implements Streams {
     private static final Logger LOG = LoggerFactory.getLogger(SpreadChanges.class);
@@ -75,8 +75,9 @@ public final class SpreadChanges implements Streams {
     }
 
     /**
-     * Ends a member that has outlived its stream: Redis was lost when the tier had only the head's deletion. A head that is merely missing
-     * ends no member, which may have the last events of the stream.
+     * Removes a member that has outlived its stream, which happens if Redis was lost when the tier had only the head's
+     * deletion. A missing head without a tombstone removes no member, because that member may have the stream's last
+     * events.
      */
     private void lookForHead(KeeperStream member) {
         if (member.isDeleted() || stopping.getAsBoolean()) {
@@ -121,7 +122,9 @@ public final class SpreadChanges implements Streams {
         });
     }
 
-    /** Each shard copies its own sources into its own member. */
+    /**
+     * Creates a collection with a member in every shard, because each shard copies its own sources into its own member.
+     */
     private Future<Created> putCollection(StreamName name, Map<Setting, ?> changes) {
         long shards = ports.shards().count();
         if (shards > Setting.STRIPES_MAX) {
@@ -212,7 +215,10 @@ public final class SpreadChanges implements Streams {
         };
     }
 
-    /** A member's node may still take an earlier owner for the head. So the head checks which record each member has followed. */
+    /**
+     * Asks all members to apply the head's record, and checks which record each has applied. A member's node may still
+     * ask an earlier owner of the head.
+     */
     private Future<Void> conform(KeeperStream head) {
         Shards shards = ports.shards();
         String record = Optional.ofNullable(directory.record(head.name()))
@@ -228,7 +234,10 @@ public final class SpreadChanges implements Streams {
                         : Future.failedFuture(unconfirmed(head.name())));
     }
 
-    /** A member's shard may refuse a new stream, because it has too many. Then the creation is taken back. */
+    /**
+     * Retries a failed round. Undoes a creation that a member's shard has refused for good, for example because that
+     * shard has too many streams.
+     */
     private void failed(KeeperStream head, Throwable failure, Promise<Void> settled) {
         boolean refused = SpreadPorts.is(Problem.Kind.LIMIT_REACHED, failure)
                 || (failure instanceof Problem problem

@@ -18,21 +18,28 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Follows a spread stream, with one long poll for each member. The live view gives each member's events as they come, so a member that is away
- * delays only its own. The sealed view waits until all frontiers have passed an event. Both ask the members to reach the newest event.
+ * Follows a spread stream, with one long poll for each member. The live view delivers each member's events as they
+ * come, so an unreachable member delays only its own events. The sealed view waits until all frontiers have passed an
+ * event. Both ask the members to reach the newest event.
  */
 final class SpreadFeed implements Feed {
-    /** Pause between two calls for a member's frontier, if a subscriber waits for that, and otherwise. */
+    /**
+     * Pause between two requests for a member's frontier while a subscriber waits for that frontier. {@link #REACH_MS}
+     * applies otherwise.
+     */
     private static final long REACH_MS_SEALED = 5;
 
     private static final long REACH_MS = 100;
 
-    /** Time after which a member that owes a page counts as away. */
+    /** Time after which a member that hasn't returned a page counts as unreachable. */
     private static final long SILENT_MS = 2_000;
 
     private static final long RETRY_MS = 250;
 
-    /** Refusals in a row of a place that lies ahead of a member, after which all members are asked. The member may not have heard of it yet. */
+    /**
+     * Number of consecutive "position ahead" refusals by one member after which all members are asked. The member may
+     * just not know the position yet.
+     */
     private static final int AHEAD_MAX = 20;
 
     private final SpreadStream stream;
@@ -47,7 +54,10 @@ final class SpreadFeed implements Feed {
     /** Null until the start is known. */
     private @Nullable RisingMerge merge;
 
-    /** The highest event that a member has named. Frontiers are asked to go no further, whatever a client's cursor says. */
+    /**
+     * The highest event that a member has reported. Frontiers are asked to go no further, whatever a client's cursor
+     * says.
+     */
     private Position known;
 
     private @Nullable Call call;
@@ -56,7 +66,7 @@ final class SpreadFeed implements Feed {
     private boolean wasBounded;
     private boolean closed;
 
-    /** A call of {@link #next} that has no answer yet. */
+    /** A call of {@link #next} that has no result yet. */
     private static final class Call {
         final Promise<ReadPage> answer = Promise.promise();
         final PageSize size;
@@ -122,7 +132,7 @@ final class SpreadFeed implements Feed {
         });
     }
 
-    /** Answers the call if that is possible, and else asks for what is missing. */
+    /** Completes the pending call if possible, and requests the pages that are missing. */
     private void step() {
         Call now = call;
         RisingMerge merged = merge;
@@ -168,7 +178,10 @@ final class SpreadFeed implements Feed {
         return lane.atEnd || sources.get(lane.member).away;
     }
 
-    /** True if nothing of a lane can be given soon. In the sealed view, events may wait for a window to pass or a member to come back. */
+    /**
+     * True if nothing of a lane can be delivered soon. In the sealed view, events may wait for a window to pass, or for
+     * an unreachable member.
+     */
     private boolean hasNoMore(Lane lane) {
         if (lane.isEmpty()) {
             return isPassable(lane);
@@ -239,7 +252,10 @@ final class SpreadFeed implements Feed {
         askLater(source);
     }
 
-    /** One member can't tell that a position is ahead of the stream: it may come from another one, which is away. */
+    /**
+     * Asks all members whether a position is ahead of the stream. One member can't decide that, because the position
+     * may come from an unreachable member.
+     */
     private void checkReached(Position position) {
         Cursor cursor = new Cursor(stream.spread.generation(), position);
         stream.standing(SILENT_MS)

@@ -25,8 +25,9 @@ import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The spread streams that a node knows of. The record of a head on this node is the truth. All others are hints: a shard tells when a stream
- * that was taken for a whole one is spread, and a member refuses another generation. Any thread.
+ * The spread streams that a node knows of. The record of a head on this node is authoritative. All other entries are
+ * hints, which get corrected: a shard refuses a call that treats a spread stream as whole, and a member refuses another
+ * generation. Any thread.
  */
 public final class SpreadMap {
     private static final int HINTS_MAX = 10_000;
@@ -43,7 +44,7 @@ public final class SpreadMap {
     /** The collections that were read here. Their readers must still wait for copies when a hint is dropped, or the head has left. */
     private final Map<StreamName, Spread> collections = new ConcurrentHashMap<>();
 
-    /** @param here gives a shard that this node serves; null for others */
+    /** @param here returns a shard that this node serves; null for others */
     public SpreadMap(SpreadPorts ports, IntFunction<@Nullable LocalMembers> here) {
         this.ports = ports;
         this.here = here;
@@ -71,7 +72,7 @@ public final class SpreadMap {
         return head == null || !Objects.requireNonNull(head.membership()).isLive() ? null : Spread.of(head);
     }
 
-    /** The collection that had the name when this node last looked; null if there was none. */
+    /** The collection that had the name when this node last checked; null if there was none. */
     @Nullable
     Spread collection(StreamName name) {
         Spread known = known(name);
@@ -81,12 +82,14 @@ public final class SpreadMap {
         return known.collects() ? known : null;
     }
 
-    /** Notes that a collection's name has no stream now, or another kind. */
+    /** Forgets a collection whose name has no stream now, or a stream of another kind. */
     void replaced(Spread collection) {
         collections.remove(collection.name(), collection);
     }
 
-    /** Only a few collections can exist at a time, so this keeps their map small. */
+    /**
+     * Forgets a collection if its head is gone. Only a few collections exist at a time, so this keeps their map small.
+     */
     private void forgetIfGone(Spread collection) {
         ports.record(shardOf(collection.name(), 0), collection.name()).onSuccess(record -> {
             if (record.map(Spread::of).filter(Spread::collects).isEmpty()) {
@@ -122,12 +125,18 @@ public final class SpreadMap {
         });
     }
 
-    /** Has a member looked for that another node has missed here. It may be lost, and is then made anew. */
+    /**
+     * Asks a shard to compare a member with its head, after a call didn't find that member. A lost member is then
+     * created again.
+     */
     public void missed(StreamName name, int member) {
         var unused = ports.shards().at(shardOf(name, member), MemberCalls.class).conform(name);
     }
 
-    /** Asks the shards behind a stream's own whether they have members, because its own doesn't answer. Never fails. */
+    /**
+     * Asks the shards after a stream's home shard whether they have members of the stream, when the home shard doesn't
+     * respond. Never fails.
+     */
     public Future<Void> search(StreamName name) {
         Promise<Void> ended = Promise.promise();
         Future<Void> running =
@@ -149,7 +158,7 @@ public final class SpreadMap {
         return ended.future();
     }
 
-    /** Asks the head. Fails unless the stream is spread. */
+    /** Finds a spread stream by its head's record. Fails unless the stream is spread. */
     Future<SpreadStream> ask(StreamName name) {
         return ports.record(shardOf(name, 0), name).map(record -> {
             Spread spread = record.map(Spread::of)
@@ -175,7 +184,10 @@ public final class SpreadMap {
         return new SpreadStream(spread, ports, () -> hints.remove(spread.name(), spread));
     }
 
-    /** Runs one of two reads, depending on whether a stream is spread. Goes on with the other if that turns out to be wrong. */
+    /**
+     * Runs one of two reads, depending on whether a stream is spread. Runs the other read if the first choice was
+     * wrong.
+     */
     <T> Future<T> either(StreamName name, Supplier<Future<T>> whole, Function<SpreadStream, Future<T>> spread) {
         Spread known = known(name);
         return known == null

@@ -8,9 +8,10 @@ import java.util.Arrays;
 import java.util.List;
 
 /**
- * The place of a reader in a spread stream: a position up to which the reader has the events of all members, and the place in each member. Its
- * cursor has a floor for each member that is further. With an acceptance window, a member's place is an entry id and a position, so the
- * cursor may have a second row of floors. Mutable; one owner.
+ * A reader's position in a spread stream: a position up to which the reader has the events of all members, and a
+ * position in each member. The cursor has a floor for each member in which the reader is further. With an acceptance
+ * window, each member needs an entry id and an event id, so the cursor may have a second row of floors. Mutable; one
+ * owner.
  */
 final class SpreadPlace {
     private final Spread spread;
@@ -18,7 +19,7 @@ final class SpreadPlace {
     /** In each member, the reader has the events with ids up to here. */
     private final Position[] ids;
 
-    /** With a window, also those with entry ids up to here. */
+    /** With an acceptance window, the reader also has each member's events with entry ids up to here. */
     private final Position[] entries;
 
     private Position position;
@@ -32,7 +33,7 @@ final class SpreadPlace {
         Arrays.fill(entries, Position.ZERO);
     }
 
-    /** @throws Problem bad request, if the cursor has floors that this stream's don't have */
+    /** @throws Problem bad request, if the cursor has the wrong number of floors for this stream */
     static SpreadPlace at(Spread spread, Cursor cursor) {
         SpreadPlace place = new SpreadPlace(spread, cursor.position());
         List<Position> floors = cursor.floors();
@@ -51,17 +52,17 @@ final class SpreadPlace {
         return position;
     }
 
-    /** Notes that the reader has the events of all members up to a position. */
+    /** Records that the reader has the events of all members up to a position. */
     void pass(Position through) {
         position = Position.max(position, through);
     }
 
-    /** Notes that the reader has a member's events up to an id. */
+    /** Records that the reader has a member's events up to an id. */
     void pass(int member, Position id) {
         ids[member] = Position.max(ids[member], id);
     }
 
-    /** Notes that the reader has a member's events up to a cursor of that member. */
+    /** Records that the reader has a member's events up to a cursor of that member. */
     void pass(int member, Cursor own) {
         pass(member, own.position());
         if (!own.floors().isEmpty()) {
@@ -69,7 +70,10 @@ final class SpreadPlace {
         }
     }
 
-    /** Notes that the reader doesn't have an event above the position after all, nor later ones of its member. */
+    /**
+     * Moves a member's position back before an event above the common position. The reader lacks that event, and the
+     * member's later ones.
+     */
     void lack(int member, Position id, Position entry) {
         ids[member] = Position.min(ids[member], id.previous());
         entries[member] = Position.min(entries[member], entry.previous());

@@ -17,10 +17,10 @@ import java.util.Optional;
 import java.util.function.Supplier;
 
 /**
- * The surroundings of the code for spread streams.
+ * The dependencies of the code for spread streams.
  *
  * @param holdMs longest time that a request waits for a member: {@code cluster.hold}
- * @param tailTimeoutMs the same for a tail: {@code tail_timeout}
+ * @param tailTimeoutMs longest time that a tail waits for a member: {@code tail_timeout}
  */
 public record SpreadPorts(
         Shards shards,
@@ -30,17 +30,20 @@ public record SpreadPorts(
         long holdMs,
         long tailTimeoutMs,
         ClientMemory memory) {
-    /** Longest wait for a page of a range, which a member may have to fetch from the tier. Its call fails sooner if it has no owner. */
+    /**
+     * Longest wait for a page of a range, which a member may have to fetch from the tier. The call fails sooner if the
+     * member has no owner.
+     */
     static final long PAGE_MS = 60_000;
 
-    /** Even members that are there need some time. */
+    /** Lower limit of {@code holdMs}, because even reachable members need some time. */
     private static final long HOLD_MS_MIN = 1_000;
 
     public SpreadPorts {
         holdMs = Math.max(holdMs, HOLD_MS_MIN);
     }
 
-    /** Surroundings without a limit on memory. */
+    /** Ports without a limit on memory. */
     public SpreadPorts(
             Shards shards,
             EventLoop.Current loops,
@@ -51,7 +54,7 @@ public record SpreadPorts(
         this(shards, loops, callers, clock, holdMs, tailTimeoutMs, ClientMemory.unlimited());
     }
 
-    /** The record that has a name in a shard. */
+    /** Fetches the record of a name from a shard; empty if there is none. */
     Future<Optional<StreamRecord>> record(int shard, StreamName name) {
         return shards.at(shard, MemberCalls.class).describe(name).compose(text -> {
             try {
@@ -62,7 +65,7 @@ public record SpreadPorts(
         });
     }
 
-    /** The result of a future if that comes in time, and else the other one. */
+    /** The result of {@code future} if it completes in time, and otherwise the result of {@code otherwise}. */
     <T> Future<T> within(long timeoutMs, Future<T> future, Supplier<Future<T>> otherwise) {
         if (future.isComplete()) {
             return future;

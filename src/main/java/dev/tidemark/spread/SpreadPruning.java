@@ -20,8 +20,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Keeps the spread streams whose heads lie in one shard within {@code archive_max_bytes}. The oldest files of the whole stream go first,
- * whichever member has them. A member that doesn't answer counts as empty, which can only lower the cut. One event loop.
+ * Keeps the spread streams whose heads lie in one shard within {@code archive_max_bytes}. The oldest files of the whole
+ * stream go first, whichever member has them. A member that doesn't respond counts as empty, which can only lower the
+ * cut. One event loop.
  */
 public final class SpreadPruning {
     /** Interval of {@link #run}. */
@@ -51,7 +52,7 @@ public final class SpreadPruning {
         }
     }
 
-    /** Asks for the totals first, which cost the members nothing. */
+    /** Prunes one stream. Requests only the totals first, which cost the members nothing. */
     private Future<Void> prune(SpreadStream stream, long limit) {
         return sizes(stream, 0, 0).compose(totals -> {
             long fileBytes = excess(each(totals, Sizes::files), limit);

@@ -20,8 +20,9 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reads a range of a spread stream. The read first asks all members for their newest events, and has all reach the greatest. It is complete
- * only if it has covered its range up to there. A member that is away is never skipped: it may have acknowledged events.
+ * Reads a range of a spread stream. The read first asks all members for their newest events, and has all frontiers
+ * reach the highest of these. The read is complete only if it has covered its range up to there. An unreachable member
+ * is never skipped, because it may have acknowledged events.
  */
 final class SpreadRange implements Reads.Scan {
     private final SpreadStream stream;
@@ -30,7 +31,7 @@ final class SpreadRange implements Reads.Scan {
     private final Position through;
     private final RisingMerge merge;
 
-    /** False if there are events in the range that this read can't give. */
+    /** False if there are events in the range that this read can't return. */
     private final boolean whole;
 
     private long limit;
@@ -48,7 +49,10 @@ final class SpreadRange implements Reads.Scan {
         merge.lanes.forEach(this::endIfThrough);
     }
 
-    /** Starts a read. Fails if a member is away, if the start is ahead of the stream, or if events after a cursor have expired. */
+    /**
+     * Starts a read. Fails if a member is unreachable, if the start is ahead of the stream, or if events after a cursor
+     * have expired.
+     */
     static Future<Reads.Scan> start(SpreadStream stream, ReadRequest request, Supplier<ReadRequest.Bounds> range) {
         long holdMs = stream.ports.holdMs();
         return stream.standing(holdMs).compose(standing -> {
@@ -172,7 +176,7 @@ final class SpreadRange implements Reads.Scan {
                                 new ReadPage(List.of(), List.of(), merge.cursor(), true, false, false)));
     }
 
-    /** Puts the pages into their lanes. False if a member has nothing to give now. */
+    /** Stores each page in its member's lane. False if a member can't return anything now. */
     private boolean took(List<Lane> wanted, List<Optional<ShardReads.Page>> pages) {
         for (Lane lane : wanted) {
             ShardReads.Page found = pages.get(lane.member).orElse(null);

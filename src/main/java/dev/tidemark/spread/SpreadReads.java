@@ -62,7 +62,7 @@ public final class SpreadReads implements Reads, FoldRequests {
 
     @Override
     public Future<Scan> scan(StreamName name, ReadRequest request) {
-        // A cursor of another generation is a reason to doubt what this node knows, so the members are asked first.
+        // A cursor of another generation may mean that this node's hint is outdated, so the members are asked first.
         return map.either(
                 name,
                 () -> whole.scan(name, request),
@@ -205,7 +205,7 @@ public final class SpreadReads implements Reads, FoldRequests {
         return whole.subscribe(name, request, subscriber);
     }
 
-    /** Makes order final, and folds every member. Gives the watermark of the whole stream. */
+    /** Makes order final, and folds every member. Returns the watermark of the whole stream. */
     @Override
     public Future<Position> foldNow(StreamName name) {
         return map.either(name, () -> folds.foldNow(name), stream -> {

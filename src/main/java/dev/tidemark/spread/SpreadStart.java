@@ -17,7 +17,10 @@ import org.jspecify.annotations.Nullable;
 
 /** Finds where a subscription to a spread stream begins. See {@link ShardReads#start}. */
 record SpreadStart(SpreadStream stream, SubscribeRequest request) {
-    /** Longest wait for the members, if the subscriber names its place. The start needs no answer from all of them then. */
+    /**
+     * Longest wait for the members if the subscriber names its position. Such a start doesn't need a response from all
+     * of them.
+     */
     private static final long ASK_MS = 1_000;
 
     /** Most bytes of JSON of the provisional events with which a subscription begins. */
@@ -81,7 +84,10 @@ record SpreadStart(SpreadStream stream, SubscribeRequest request) {
                 Gap.Reason.RESET);
     }
 
-    /** Begins with the newest N events. Without a window these are made final first, so that one position names their start. */
+    /**
+     * Begins with the newest N events. Without a window these events are made final first, so that one position names
+     * their start.
+     */
     private Future<ShardReads.Start> newest(int n) {
         View view = stream.spread.windowed() ? request.view() : View.SEALED;
         SpreadTail tail = new SpreadTail(stream, n, view, Long.MAX_VALUE / 2, stream.ports.holdMs());
@@ -101,7 +107,7 @@ record SpreadStart(SpreadStream stream, SubscribeRequest request) {
                         at(new Cursor(stream.spread.generation(), below), List.of(), standing.seam()));
             }
             if (choice.keys().stream().mapToLong(SpreadTail.Key::bytes).sum() > FIRST_BYTES_MAX) {
-                // More than was asked for, but nothing is missing.
+                // The subscriber gets more events than it asked for, but misses none.
                 return Future.succeededFuture(
                         at(new Cursor(stream.spread.generation(), choice.frontier()), List.of(), standing.seam()));
             }

@@ -18,13 +18,13 @@ import java.util.function.Supplier;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
-/** The members of one spread stream, as any node asks them. Holds no state; futures complete on the caller's context. */
+/** Calls the members of one spread stream, from any node. Holds no state; futures complete on the caller's context. */
 final class SpreadStream {
     final Spread spread;
     final SpreadPorts ports;
     private final Runnable gone;
 
-    /** @param gone is told if the stream turns out to be deleted */
+    /** @param gone runs if the stream turns out to be deleted */
     SpreadStream(Spread spread, SpreadPorts ports, Runnable gone) {
         this.spread = spread;
         this.ports = ports;
@@ -48,7 +48,7 @@ final class SpreadStream {
     }
 
     /**
-     * Reads a page of one member. Nothing is refused because events are gone: the gaps stand in the page.
+     * Reads a page of one member. Missing events don't fail the read; the page reports them as gaps.
      *
      * @param through inclusive; {@link Position#MAX} for the tail
      */
@@ -76,7 +76,10 @@ final class SpreadStream {
         return checked(member, () -> reads.page(spread.id(), request, size.events(), size.bytes(), waitMs));
     }
 
-    /** Only the head knows whether a member that isn't found was deleted or lost. A lost one is made anew, and announces its loss. */
+    /**
+     * Runs a call to a member. If the member isn't found, asks the head whether the stream was deleted. A member that
+     * was only lost is created again, and reports its loss.
+     */
     private <T> Future<T> checked(int member, Supplier<Future<T>> call) {
         return call.get()
                 .recover(failure -> !SpreadPorts.is(Problem.Kind.NOT_FOUND, failure)
@@ -95,9 +98,10 @@ final class SpreadStream {
     }
 
     /**
-     * Asks all members at once. The answer of a member that is silent or unavailable is empty. Other failures fail the whole.
+     * Calls all members at once. The result is empty for a member that times out or fails with a retryable problem. Any
+     * other failure fails the whole call.
      *
-     * @param ask gives a member's answer, or null if that member isn't asked
+     * @param ask calls a member; returns null to leave that member out
      */
     <T> Future<List<Optional<T>>> askAll(long timeoutMs, IntFunction<@Nullable Future<T>> ask) {
         List<Future<Optional<T>>> asked = new ArrayList<>();
@@ -117,7 +121,7 @@ final class SpreadStream {
                         .toList());
     }
 
-    /** Asks all members, and fails unless all answer. */
+    /** Calls all members, and fails unless all respond. */
     <T> Future<List<T>> fromEach(BiFunction<MemberCalls, StreamId, Future<T>> call) {
         return fromEach(MemberCalls.class, call);
     }
@@ -129,7 +133,7 @@ final class SpreadStream {
         return Future.all(asked).map(all -> all.list());
     }
 
-    /** Tells all members the news, and asks where they stand. */
+    /** Sends the news to all members, and collects their states. */
     Future<Standing> tell(MemberCalls.News news, long timeoutMs) {
         return askAll(timeoutMs, member -> call(member, (calls, id) -> calls.reach(id, news, 0)))
                 .map(states -> new Standing(spread, states));
@@ -140,8 +144,8 @@ final class SpreadStream {
     }
 
     /**
-     * Makes order final up to a position that a member has named, as far as that is possible in time. With an acceptance window only time
-     * does that, so nothing waits.
+     * Makes the order final up to a position that a member has reported, as far as the timeout allows. With an
+     * acceptance window, only time makes the order final, so nothing waits.
      */
     Future<Standing> reach(Standing before, Position newest, long timeoutMs) {
         MemberCalls.News news = before.news(newest);
@@ -166,7 +170,10 @@ final class SpreadStream {
         }
     }
 
-    /** The first event above the highest position that a member has pruned; a position below it if a member doesn't tell in time. */
+    /**
+     * The first event above the highest position that a member has pruned; a position below it if a member doesn't
+     * respond in time.
+     */
     Future<Position> earliest(Standing standing, long timeoutMs) {
         if (IntStream.range(0, members()).noneMatch(standing::hasExpired)) {
             return Future.succeededFuture(standing.earliest());
@@ -184,7 +191,7 @@ final class SpreadStream {
                         .orElse(begin.position().next())));
     }
 
-    /** The problem of a read that needs members which don't answer. */
+    /** The problem of a read that needs members which don't respond. */
     Problem away(List<Integer> members) {
         return new Problem(
                         Problem.Kind.UNAVAILABLE,
@@ -194,9 +201,9 @@ final class SpreadStream {
     }
 
     /**
-     * Fails if no reader can have reached a cursor. A position doesn't tell which member it came from, and any answer here may be from a node
-     * that has just lost its member. So the cursor is ahead only if all members find it beyond their live logs; otherwise the reader should
-     * come again.
+     * Fails if no reader can have reached a cursor. A position doesn't show which member it came from, and any response
+     * may come from a node that has just lost its member. So the cursor is ahead only if all members find it beyond
+     * their live logs; otherwise the failure asks the reader to retry.
      */
     Future<Void> checkReached(Standing standing, Cursor cursor) {
         SpreadPlace place = SpreadPlace.at(spread, cursor);

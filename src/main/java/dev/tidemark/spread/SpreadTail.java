@@ -28,12 +28,15 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * Reads the newest N events of a spread stream in two phases. First, every member names the ids of its newest N events. Then the members give
- * the payloads of the overall newest N, and no others. A member that is silent is left out, and the answer names it. So is one
- * that no longer has all the events that it has named, because a cursor can't cover a member's newer events without the older ones.
+ * Reads the newest N events of a spread stream in two phases. First, every member returns the ids of its newest N
+ * events. Then the members return the payloads of the overall newest N, and no others.
+ *
+ * <p>A member that doesn't respond is left out, and the response names it. A member that has lost some of its listed
+ * events between the phases is left out too, because a cursor can't cover a member's newer events without the older
+ * ones.
  */
 final class SpreadTail {
-    /** Time for a later phase, if the first one has used up all. */
+    /** Time for a later phase, if the first one has used up the timeout. */
     private static final long LATE_MS = 400;
 
     /** Bytes that the mark of a provisional event takes, rounded up. */
@@ -45,7 +48,7 @@ final class SpreadTail {
     private final View view;
     private final long bytesMax;
     private final long timeoutMs;
-    /** Start of the time-out. A wait for memory moves it, because that is no silence of a member. */
+    /** Start of the timeout. A wait for memory moves the start, because that time must not count against a member. */
     private long beganNs;
 
     private boolean hasBusyMember;
@@ -104,7 +107,7 @@ final class SpreadTail {
                 });
     }
 
-    /** A member that waits for memory isn't missing, so the tail is refused in place of leaving it out. */
+    /** Refuses the tail if a missing member may only be waiting for memory. Such a member must not be left out. */
     private void refuseIfBusy(List<Integer> missing) {
         ClientMemory memory = stream.ports.memory();
         if (!missing.isEmpty() && (hasBusyMember || memory.waiting() > 0)) {
@@ -175,7 +178,7 @@ final class SpreadTail {
                 fitting, answers, standing, frontier, fitting.size() == newest.size() && !unsure.isAfter(wantedAbove));
     }
 
-    /** The newest of the events that fit into an answer. */
+    /** The newest of the events that fit into a response. */
     private List<Key> fitting(List<Key> keys, Position frontier) {
         long room = bytesMax;
         int floorBytes = (spread.windowed() ? 2 : 1) * spread.members() * Cursor.FLOOR_LENGTH + MARK_BYTES;
@@ -206,7 +209,8 @@ final class SpreadTail {
     }
 
     /**
-     * The events of one member from one id to another, both included, rising. They are found also after a take-over or a trim.
+     * Reads the events of one member from one id to another, both included, rising. They are found also after a
+     * take-over or a trim.
      *
      * @param bytesMax older events than fit in about so many bytes of JSON are left out
      */
@@ -249,7 +253,7 @@ final class SpreadTail {
                 .map(key -> Objects.requireNonNull(payloads.get(key.id())))
                 .toList();
         Standing standing = choice.standing.without(failed::contains);
-        // A reader who goes on from this tail gets the events that are left out.
+        // A reader that continues from this tail must get the events that are left out.
         boolean hasAll = standing.missing().isEmpty();
         Position position = hasAll || choice.keys.isEmpty()
                 ? choice.frontier
@@ -268,7 +272,10 @@ final class SpreadTail {
                 spread.id(), given(events, place, choice.frontier), choice.complete && hasAll, 0, end, standing.seam());
     }
 
-    /** Gives each event its cursor, going back from the place behind all of them. */
+    /**
+     * Copies the events, each with its cursor. The cursors are computed backwards from the position after the last
+     * event.
+     */
     private List<Slice> given(List<Slice> events, SpreadPlace place, Position frontier) {
         if (events.isEmpty()) {
             return List.of();

@@ -10,7 +10,7 @@ import dev.tidemark.remote.ShardReads;
 import io.vertx.core.Future;
 import org.jspecify.annotations.Nullable;
 
-/** Gives a node's relays the events of spread streams, and passes other streams on. */
+/** Supplies a node's relays with the events of spread streams. Other streams go to the wrapped upstream. */
 public final class SpreadUpstream implements Upstream {
     private final SpreadMap map;
     private final Upstream whole;

@@ -85,7 +85,7 @@ final class SpreadVerification implements Verification {
 
     @Override
     public void stop() {
-        // A member that doesn't hear this ends its check after a while.
+        // A member that doesn't get this call ends its check after a timeout.
         Future<Void> unused = stream.call(member, ArchiveCalls.class, (calls, id) -> calls.stopCheck(id, check));
     }
 }

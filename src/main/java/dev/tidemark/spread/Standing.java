@@ -16,19 +16,19 @@ import java.util.stream.IntStream;
 import java.util.stream.LongStream;
 
 /**
- * Where the members of a spread stream stand.
+ * The states of a spread stream's members at one time, and the positions of the whole stream that follow from them.
  *
- * @param states by member; empty for one that didn't answer
+ * @param states by member; empty for one that didn't respond
  */
 record Standing(Spread spread, List<Optional<MemberCalls.MemberState>> states) {
-    /** The same with newer answers. */
+    /** A copy in which newer states replace the old ones. */
     Standing updated(List<Optional<MemberCalls.MemberState>> newer) {
         return new Standing(
                 spread,
                 members().mapToObj(i -> newer.get(i).or(() -> states.get(i))).toList());
     }
 
-    /** The same without the answers of some members. */
+    /** A copy without the states of some members. */
     Standing without(IntPredicate lost) {
         return new Standing(
                 spread,
@@ -59,7 +59,7 @@ record Standing(Spread spread, List<Optional<MemberCalls.MemberState>> states) {
                 .toList();
     }
 
-    /** True if a member has answered with a frontier below a position. */
+    /** True if a member has reported a frontier below a position. */
     boolean isBelow(int member, Position position) {
         return states.get(member)
                 .filter(state -> state.own().seam().frontier().isBefore(position))
@@ -92,14 +92,15 @@ record Standing(Spread spread, List<Optional<MemberCalls.MemberState>> states) {
         return Position.max(newest(), highest(state -> state.own().seam().frontier()));
     }
 
-    /** The lowest frontier of the members that have answered; {@link Position#MAX} if none has. */
+    /** The lowest frontier of the members that have responded; {@link Position#MAX} if none has. */
     Position lowestFrontier() {
         return seams().stream().map(Seam::frontier).reduce(Position.MAX, Position::min);
     }
 
     /**
-     * The position up to which order is final, and the members had all their events when they answered. A member that is missing holds it
-     * where all were last known to be.
+     * The position up to which the order is final, and up to which the members had all their events when they
+     * responded. While a member is missing, this is at most the last position that all frontiers were known to have
+     * passed.
      */
     Position frontier() {
         Position others = missing().isEmpty() ? newest() : highest(MemberCalls.MemberState::sealed);
@@ -115,12 +116,12 @@ record Standing(Spread spread, List<Optional<MemberCalls.MemberState>> states) {
         return states.stream().flatMap(Optional::stream).mapToLong(of);
     }
 
-    /** The latest lead that any member has heard of; see {@link Alignment}. */
+    /** The latest lead that any member knows; see {@link Alignment}. */
     long proposedMs() {
         return each(MemberCalls.MemberState::proposedMs).reduce(0, Math::max);
     }
 
-    /** The latest lead that all members have heard of. The word of a node that may have lost its member doesn't count. */
+    /** The latest lead that all members know. The state of a node that may have lost its member doesn't count. */
     long agreedMs() {
         long heardByAll = unsure().isEmpty()
                 ? each(MemberCalls.MemberState::proposedMs).min().orElse(0)
@@ -128,7 +129,10 @@ record Standing(Spread spread, List<Optional<MemberCalls.MemberState>> states) {
         return each(MemberCalls.MemberState::caughtUpMs).reduce(heardByAll, Math::max);
     }
 
-    /** The news that asks members to reach an event. It has the agreed lead, for one that couldn't ask the others at its start. */
+    /**
+     * The news that asks members to reach an event. Includes the agreed lead, for a member that couldn't query the
+     * others at its start.
+     */
     MemberCalls.News news(Position newest) {
         return new MemberCalls.News(newest, frontier(), agreedMs(), 0);
     }
@@ -148,7 +152,7 @@ record Standing(Spread spread, List<Optional<MemberCalls.MemberState>> states) {
         return earliest(member -> expired().next());
     }
 
-    /** @param firstKept gives the first event above {@link #expired} of a member that {@link #hasExpired} */
+    /** @param firstKept returns the first event above {@link #expired} of a member that {@link #hasExpired} */
     Position earliest(IntFunction<Position> firstKept) {
         return members()
                 .mapToObj(member -> hasExpired(member) ? firstKept.apply(member) : ownEarliest(member))
@@ -195,7 +199,10 @@ record Standing(Spread spread, List<Optional<MemberCalls.MemberState>> states) {
                         .orElse(null));
     }
 
-    /** Every event up to here is archived. A member that has archived all its events holds nothing back below its frontier. */
+    /**
+     * The position up to which every event is archived. A member that has archived all its events counts with its
+     * frontier.
+     */
     private Position watermark(List<Seam> seams) {
         Position highest = seams.stream().map(Seam::watermark).reduce(Position.ZERO, Position::max);
         return missing().isEmpty()

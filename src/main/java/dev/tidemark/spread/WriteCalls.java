@@ -12,7 +12,7 @@ import io.vertx.core.Future;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** The writes that a shard takes from any node; see {@link Writes}. */
+/** The writes that a shard accepts from any node; see {@link Writes}. */
 public interface WriteCalls {
     /** Appends to a whole stream. A spread one refuses that with {@link dev.tidemark.remote.ShardReads#refusalAsWhole}. */
     @RunsOnce
@@ -43,7 +43,9 @@ public interface WriteCalls {
     /** See {@link dev.tidemark.stream.Streams#expire}. */
     Future<Boolean> expire(StreamName name, Expiry expiry);
 
-    /** A second run could delete a stream that was created after the first. */
+    /**
+     * Deletes a stream. Runs only once, because a second run could delete a stream that was created after the first.
+     */
     @RunsOnce
     Future<String> delete(StreamName name);
 }

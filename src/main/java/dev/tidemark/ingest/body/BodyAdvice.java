@@ -6,7 +6,7 @@ import dev.tidemark.event.text.OtherFormat;
 import dev.tidemark.event.text.TextEncoding;
 import org.jspecify.annotations.Nullable;
 
-/** The way out for a sender whose body is something else than its headers say. Looks only at the start of a body. Any thread. */
+/** Advice for a sender whose body doesn't match its headers. Checks only the start of a body. Any thread. */
 public final class BodyAdvice {
     private static final String SPLIT =
             "To store each element as an event of its own, add ?split=true, or send one element a line as application/x-ndjson.";
@@ -55,7 +55,7 @@ public final class BodyAdvice {
         return OtherFormat.csv(body, head, TextEncoding.UTF_8);
     }
 
-    /** The same advice for a body for many streams, which can't be split. */
+    /** Like {@link #ofMalformed}, for a body for many streams, which can't be split. */
     static @Nullable String ofMalformedMany(BodyFormat format, byte[] body) {
         if (OtherFormat.binary(body, body.length) != null) {
             return ofMalformed(format, body);

@@ -116,7 +116,8 @@ public record BodyFormat(Form form, String type, @Nullable String charset, boole
     }
 
     /**
-     * The body as it is parsed: JSON and text as UTF-8, without a byte order mark. A mark counts more than the charset of the header.
+     * The body as it is parsed: JSON and text as UTF-8, without a byte order mark. A mark overrides the charset of the
+     * header.
      *
      * @throws Problem {@link Problem.Kind#UNSUPPORTED_TYPE} if the header's charset and UTF-8 read the body differently
      */

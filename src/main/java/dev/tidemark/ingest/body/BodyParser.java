@@ -105,7 +105,10 @@ public final class BodyParser {
                 new BodyFormat(BodyFormat.Form.JSON, CloudEvent.STRUCTURED), attributes.structured(type, data), time);
     }
 
-    /** The advice stands in the text, and once more alone, so that a client with other ways out can put its own there. */
+    /**
+     * Adds advice to a problem's text, and also as the field {@code hint}, so that a client with other remedies can
+     * replace the advice.
+     */
     private static Problem advised(Problem problem, @Nullable String advice) {
         return advice == null
                 ? problem
@@ -119,7 +122,10 @@ public final class BodyParser {
         return new NewEvent(body, type, time, null);
     }
 
-    /** The events of a body that holds several. If times are refused, the sender gets all lines with such times in one answer. */
+    /**
+     * The events of a body that holds several. If times are refused, the sender gets all lines with such times in one
+     * response.
+     */
     private final class Batch {
         private final BodyFormat format;
         private final byte[] body;
@@ -165,7 +171,7 @@ public final class BodyParser {
             return events;
         }
 
-        /** Takes each line that isn't blank. */
+        /** Parses each line that isn't blank. */
         private void lines() {
             TextEncoding text = TextEncoding.UTF_8;
             for (int next = 0; next < body.length; line++) {
@@ -179,7 +185,7 @@ public final class BodyParser {
             }
         }
 
-        /** Takes each value, or its elements if it is an array. */
+        /** Parses each value, or its elements if it is an array. */
         private void values() {
             int to = body.length;
             for (int at = nextValue(0); at < to; at = nextValue(at)) {

@@ -18,7 +18,7 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A CloudEvent in the binary mode of HTTP, where headers hold its attributes and the body its data. Gives the structured form:
+ * A CloudEvent in the binary mode of HTTP, where headers hold its attributes and the body its data. Builds the structured form:
  *
  * <pre>
  *  {"datacontenttype":"…","id":"…","source":"…","specversion":"1.0","type":"…", …,    attributes by name, all as strings
@@ -105,7 +105,7 @@ public final class CloudEvent {
     byte[] structured(String type, byte[] data) {
         ByteArrayOutputStream json = new ByteArrayOutputStream(data.length + 256);
         JsonObject members = new JsonObject(new LinkedHashMap<>(attributes));
-        // Without a type, the specification takes data for JSON.
+        // Without a type, the specification treats data as JSON.
         boolean isJson = data.length > 0
                 && (attributes.containsKey("datacontenttype")
                         ? ContentType.isJson(type)

@@ -16,7 +16,7 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One append in a body of {@link #TYPE}. The head has what the stream's own route takes from path and headers.
+ * One append in a body of {@link #TYPE}. The head has the values that the stream's own route takes from path and headers.
  *
  * <pre>
  *   {"stream":"a","producer":"p","epoch":0,"seq":7,"content_type":"text/plain","bytes":5} LF

@@ -11,10 +11,10 @@ import java.util.zip.Inflater;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Decodes gzip (RFC 1952) of one or more members, strictly: every header, checksum and length is checked, and nothing may follow the last
- * member. The size is limited while decoding, so that a small body can't take much memory.
+ * Decodes gzip (RFC 1952) of one or more members, strictly: every header, checksum and length is checked, and nothing
+ * may follow the last member. The size is limited while decoding, so that a small body can't take much memory.
  *
- * <p>{@link java.util.zip.GZIPInputStream} isn't used, because it silently accepts anything behind a member.
+ * <p>{@link java.util.zip.GZIPInputStream} isn't used, because it silently accepts anything after a member.
  */
 public final class Gunzip {
     private static final int MAGIC = 0x8b1f;
@@ -94,7 +94,7 @@ public final class Gunzip {
         }
     }
 
-    /** Decodes the member that starts at {@code start}, and returns the index behind it. */
+    /** Decodes the member that starts at {@code start}, and returns the index after it. */
     private int member(int start, byte @Nullable [] target) {
         int deflated = header(start);
         int from = length;

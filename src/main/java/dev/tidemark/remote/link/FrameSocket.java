@@ -75,7 +75,7 @@ final class FrameSocket {
         }
     }
 
-    /** Writes as much as the socket takes, and many small frames at once. */
+    /** Writes as much as the socket accepts. Joins many small frames into one write. */
     void flush() {
         while (waitingBytes > 0 && !socket.isFull()) {
             int size = (int) Math.min(PIECE_BYTES, waitingBytes);

@@ -21,8 +21,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The answering end of a link. While the other node doesn't take its answers, no further call begins, and nothing more is read. Owned by the
- * socket's event loop.
+ * The serving end of a link. While the other node doesn't read its responses, no further call begins, and nothing more
+ * is read. Owned by the socket's event loop.
  */
 public final class IncomingLink {
     private static final Logger LOG = LoggerFactory.getLogger(IncomingLink.class);
@@ -59,7 +59,7 @@ public final class IncomingLink {
         this.shards = shards;
     }
 
-    /** Answers calls until the connection ends, or {@code stop} completes. The result completes then. */
+    /** Serves calls until the connection ends, or {@code stop} completes. The result completes then. */
     public Future<Void> run(Future<?> stop) {
         socket.start(Frames.CALL_BYTES_MAX, this::arrived, this::turnSoon, closed::tryComplete);
         stop.onComplete(stopped -> socket.cut());
@@ -78,7 +78,7 @@ public final class IncomingLink {
         }
     }
 
-    /** Begins the calls that have come, and writes all answers that are there by then at once. */
+    /** Begins the calls that have arrived, then writes all responses that are ready together. */
     private void turn() {
         while (!calls.isEmpty() && hasRoom()) {
             begin(calls.remove());
@@ -144,7 +144,7 @@ public final class IncomingLink {
         }
     }
 
-    /** A cause doesn't travel, so it goes to the log of this node. */
+    /** Converts a failure to a problem. Causes aren't sent, so this node logs the cause of a serious one. */
     private static Problem problem(Frames.Call call, Throwable failure) {
         Problem problem = ServedShard.problem(failure);
         boolean grave = problem.kind() == Problem.Kind.INTERNAL || problem.kind() == Problem.Kind.DAMAGED;

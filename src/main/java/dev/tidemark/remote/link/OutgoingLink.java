@@ -26,7 +26,7 @@ import org.jspecify.annotations.Nullable;
  * Any thread may call. The state belongs to the link's own context.
  */
 public final class OutgoingLink {
-    /** Most calls without an answer. Nearly all of them are long polls, one for each followed stream or member. */
+    /** Most calls without a response. Nearly all of them are long polls, one for each followed stream or member. */
     public static final int CALLS_MAX = 65_536;
 
     /** Most bytes of calls that the other node hasn't taken. */
@@ -34,7 +34,7 @@ public final class OutgoingLink {
 
     private static final long LOOK_MS = 100;
 
-    /** Silence after which the other node gets a ping. Long polls are answered sooner. */
+    /** Silence after which the other node gets a ping. Long polls return sooner. */
     private static final long PING_NS = 10_000_000_000L;
 
     /** Silence after which the link is cut although the node lives: the network between the two may be lost. */
@@ -46,7 +46,7 @@ public final class OutgoingLink {
     private final LinkFigures figures;
     private final Clock clock;
 
-    /** The calls of each event loop's present turn. A list belongs to its thread. */
+    /** The calls that each event loop has made since it last sent a batch. A list belongs to its thread. */
     private final Map<EventExecutor, List<Call>> turns = new ConcurrentHashMap<>();
 
     private volatile @Nullable Throwable broken;
@@ -88,10 +88,10 @@ public final class OutgoingLink {
     }
 
     /**
-     * Sends a call, together with the others of this turn of the caller's event loop.
+     * Sends a call, together with the other calls from this iteration of the caller's event loop.
      *
-     * @return the frame of the answer, on the caller's context; fails with a {@link Problem} if the call is refused here, and with anything
-     *     else if the link breaks
+     * @return the frame of the response, on the caller's context; fails with a {@link Problem} if the call is refused
+     *     here, and with anything else if the link breaks
      */
     public Future<byte[]> call(WireOut frame) {
         ContextInternal caller = (ContextInternal) context.owner().getOrCreateContext();
@@ -189,7 +189,7 @@ public final class OutgoingLink {
         pinged = false;
     }
 
-    /** Looks again and again whether an answer can still come, as long as somebody waits for one. */
+    /** Periodically checks whether responses can still arrive, as long as a call waits for one. */
     private void watch() {
         watching = !open.isEmpty();
         if (watching) {

@@ -8,7 +8,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * The binary form of one type. Any thread.
  *
- * @param absent gives the value of a component or an argument that the sender's version doesn't have
+ * @param absent returns the value of a component or an argument that the sender's version doesn't have
  */
 record Codec(
         BiConsumer<WireOut, @Nullable Object> writer,
@@ -33,7 +33,7 @@ record Codec(
         return reader.apply(in);
     }
 
-    /** The same with a byte in front: 0 for null, and 1 before a value. */
+    /** This codec with a byte in front: 0 for null, and 1 before a value. */
     Codec orNull(boolean nullIfAbsent) {
         return new Codec(
                 (out, value) -> {

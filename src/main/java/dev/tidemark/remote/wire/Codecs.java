@@ -19,7 +19,7 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Finds the codec of a type. Every value that isn't primitive begins with a byte that tells whether it is null.
+ * Finds the codec of a type. Every value that isn't primitive begins with a byte that shows whether it is null.
  *
  * <pre>
  *  int, long    see WireOut.number         enum       its name
@@ -125,7 +125,7 @@ final class Codecs {
                 + " double, String, byte[], enums, records, List, Map, Slice and Problem");
     }
 
-    /** An absent constant is the first one. */
+    /** The codec of an enum. An absent value defaults to the first constant. */
     private static Codec constants(Class<?> type) {
         Object[] all = type.getEnumConstants();
         Map<String, Object> byName = new HashMap<>();

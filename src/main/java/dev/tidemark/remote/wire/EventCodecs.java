@@ -61,7 +61,7 @@ final class EventCodecs {
         }
     }
 
-    /** The place of the payload in the JSON object; -1 if the payload stands before the object. */
+    /** The offset of the payload in the JSON object; -1 if the payload lies before the object. */
     private static int payloadOffset(Chunk chunk, int i) {
         return Math.max(-1, chunk.payloadStart(i) - chunk.jsonStart(i));
     }
@@ -143,7 +143,7 @@ final class EventCodecs {
         events.addCopied(row, in.array(), payloadStart, payloadLength, in.take(jsonLength), jsonLength);
     }
 
-    /** The mark of the request stays behind. Only the keeper of the stream needs that, to know a request again. */
+    /** Writes the extras without the request's mark. Only the stream's keeper needs that mark, to recognize a retry. */
     static void write(WireOut out, EventExtras extras) {
         Producer producer = extras.producer();
         out.octet(producer == null ? 0 : 1);

@@ -21,7 +21,7 @@ public final class FrameReader {
         this.frames = frames;
     }
 
-    /** @throws IllegalArgumentException at a length that no frame has; nothing behind that can be read */
+    /** @throws IllegalArgumentException at a length that no frame has; nothing after that can be read */
     public void read(Buffer piece) {
         int at = 0;
         while (at < piece.length()) {

@@ -4,7 +4,7 @@ import dev.tidemark.event.id.Problem;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The messages on a link. One node sends calls and pings, and the other answers each, in any order.
+ * The messages on a link. One node sends calls and pings, and the other responds to each, in any order.
  *
  * <pre>
  *  length of the rest (4 bytes) | id (4 bytes) | kind | content
@@ -12,16 +12,18 @@ import org.jspecify.annotations.Nullable;
  *  C  call      shard | name of the operation | count | arguments
  *  R  result    the value
  *  F  failure   a Problem
- *  A  away      nothing: the node doesn't have the shard, or no longer
- *  P  ping      nothing; the answer is the same frame
+ *  A  away      nothing: the node doesn't have the shard at the moment
+ *  P  ping      nothing; the response is the same frame
  * </pre>
  *
- * <p>The methods that read take a frame without its length, as {@link FrameReader} gives it.
+ * <p>The methods that read take a frame without its length, as {@link FrameReader} returns it.
  */
 public final class Frames {
     public static final int CALL_BYTES_MAX = 4 << 20;
 
-    /** Has room for the greatest event, also if its JSON needs six bytes for each of the payload. */
+    /**
+     * Largest response. Has room for the largest event, even if its JSON needs six bytes for each byte of the payload.
+     */
     public static final int ANSWER_BYTES_MAX = 192 << 20;
 
     /** Bytes of id and kind. */
@@ -87,7 +89,7 @@ public final class Frames {
         return end(begin(id, AWAY, CALL_BYTES_MAX));
     }
 
-    /** No call has the id of a ping, 0. */
+    /** A ping. Its id is 0, which no call has. */
     public static WireOut ping() {
         return end(begin(0, PING, CALL_BYTES_MAX));
     }

@@ -9,8 +9,8 @@ import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A method that can be called on another node. Its name on the wire is {@code Interface.method}. Arguments go by their places, so a later
- * version may add some at the end. Any thread.
+ * A method that can be called on another node. Its name on the wire is {@code Interface.method}. Arguments are
+ * positional, so a later version may add some at the end. Any thread.
  */
 public final class Operation {
     private final Method method;

@@ -9,7 +9,10 @@ import java.util.Map;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
-/** Values that are declared as {@code Object}, such as the fields of a problem: those that JSON has. Each begins with a letter for its type. */
+/**
+ * Encodes values that are declared as {@code Object}, such as the fields of a problem. Allowed are the types of JSON.
+ * Each value begins with a letter for its type.
+ */
 final class PlainValues {
     private static final int DEPTH_MAX = 16;
 
@@ -94,7 +97,7 @@ final class PlainValues {
         writeFields(out, problem.fields());
     }
 
-    /** A kind that only a later version has becomes an internal error. */
+    /** Reads a problem. A kind that only a later version has becomes an internal error. */
     static Problem problem(WireIn in) {
         String name = in.text();
         Problem.Kind kind = Arrays.stream(Problem.Kind.values())

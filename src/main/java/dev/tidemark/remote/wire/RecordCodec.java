@@ -8,7 +8,7 @@ import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Sends a record by the names of its components. A reader skips those that it doesn't know, and gives defaults to those that don't come. So
+ * Sends a record by the names of its components. A reader skips unknown components, and uses defaults for missing ones. So
  * a later version may add components, but must neither rename one nor change its type.
  *
  * <pre>

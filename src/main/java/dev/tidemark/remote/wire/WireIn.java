@@ -3,7 +3,10 @@ package dev.tidemark.remote.wire;
 import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
 
-/** Reads what a {@link WireOut} wrote. Every method throws {@link IllegalArgumentException} if the bytes don't fit. One thread. */
+/**
+ * Reads the bytes that a {@link WireOut} wrote. Every method throws {@link IllegalArgumentException} if the bytes are
+ * malformed. One thread.
+ */
 public final class WireIn {
     private final byte[] bytes;
     private int at;
@@ -69,7 +72,10 @@ public final class WireIn {
         return (int) value;
     }
 
-    /** A number of things that follow, each of at least one byte. So wrong bytes can't make a reader ask for much memory. */
+    /**
+     * Reads the number of items that follow, each of at least one byte. Checks it against the remaining bytes, so that
+     * malformed input can't cause a large allocation.
+     */
     int count() {
         int count = integer();
         at = take(count);
@@ -93,7 +99,7 @@ public final class WireIn {
         return at + count;
     }
 
-    /** Goes on behind a part, however much of it was read. */
+    /** Continues after a part, however much of the part was read. */
     void end(int mark) {
         var unused = take(mark - at);
     }

@@ -4,7 +4,7 @@ import dev.tidemark.event.id.Problem;
 import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
 
-/** Bytes that are being written, up to a limit. One thread. */
+/** A growing buffer for the bytes of a frame, with a limit. One thread. */
 public final class WireOut {
     private final int bytesMax;
     private byte[] bytes = new byte[256];
@@ -50,7 +50,10 @@ public final class WireOut {
         }
     }
 
-    /** The sign in the lowest bit, then seven bits in each byte, the lowest first. So a number near zero takes one byte. */
+    /**
+     * Writes a zigzag varint: the sign in the lowest bit, then seven bits in each byte, the lowest first. So a number
+     * near zero takes one byte.
+     */
     void number(long value) {
         long rest = (value << 1) ^ (value >> 63);
         while ((rest & ~0x7fL) != 0) {

@@ -60,7 +60,10 @@ public record ConfigurationKey<T>(String name, ValueForm<T> form, String default
     /** Time in which a request's body must have arrived, besides a second for each 64 KiB of it. */
     public static final ConfigurationKey<Long> HTTP_BODY_TIMEOUT =
             key("http.body_timeout", ValueForm.duration("100ms", "1h"), "30s");
-    /** Time for a connection to send a whole request head, from the start or the last answer on. After that the connection is closed. */
+    /**
+     * Time for a connection to send a whole request head, from the start or the last response on. After that the
+     * connection is closed.
+     */
     public static final ConfigurationKey<Long> HTTP_IDLE_TIMEOUT =
             key("http.idle_timeout", ValueForm.duration("1s", "1h"), "60s");
     /** Longest wait of a long poll of the Durable Streams protocol. */
@@ -68,7 +71,9 @@ public record ConfigurationKey<T>(String name, ValueForm<T> form, String default
             key("http.long_poll", ValueForm.duration("100ms", "5m"), "20s");
     /** True if browsers may keep no copy of a read of that protocol. */
     public static final ConfigurationKey<Boolean> HTTP_NO_STORE = key("http.no_store", ValueForm.flag(), "false");
-    /** Interval of pings to WebSocket clients. A client that doesn't answer a ping within the same time is cut off. */
+    /**
+     * Interval of pings to WebSocket clients. A client that doesn't respond to a ping within the same time is cut off.
+     */
     public static final ConfigurationKey<Long> HTTP_WEBSOCKET_PING =
             key("http.websocket_ping", ValueForm.duration("500ms", "5m"), "20s");
     /** True if events are compressed for WebSocket clients that offer it. */
@@ -87,10 +92,12 @@ public record ConfigurationKey<T>(String name, ValueForm<T> form, String default
     public static final ConfigurationKey<OptionalInt> RESP_PORT = key("resp.port", ValueForm.portOrNone(), "none");
     /** True if Redis clients may append, use consumer groups and delete streams. */
     public static final ConfigurationKey<Boolean> RESP_WRITE = key("resp.write", ValueForm.flag(), "false");
-    /** Most entries of an answer to a Redis client that reads without COUNT. */
+    /** Most entries of a response to a Redis client that reads without COUNT. */
     public static final ConfigurationKey<Integer> RESP_ENTRIES_MAX =
             key("resp.entries_max", ValueForm.count(1, 100_000_000), "100000");
-    /** Treatment of a gap in the answer to a Redis client: an error, an error only the first time, or nothing at all. */
+    /**
+     * Treatment of a gap in the response to a Redis client: an error, an error only the first time, or nothing at all.
+     */
     public static final ConfigurationKey<String> RESP_ON_GAP =
             key("resp.on_gap", ValueForm.choice("error", "once", "continue"), "error");
     /** Treatment of EXPIRE, PEXPIRE and PERSIST on a port that takes writes. */
@@ -121,7 +128,7 @@ public record ConfigurationKey<T>(String name, ValueForm<T> form, String default
     /** Claim of a JSON Web Token that holds the rights, or a path to it with dots. */
     public static final ConfigurationKey<String> AUTH_JWT_CLAIM =
             key("auth.jwt.claim", ValueForm.text("\\S{1,500}", "a word without spaces"), "tidemark");
-    /** Text that stands before each scope that is meant for this server; {@code none} for no text. */
+    /** Text that precedes each scope that is meant for this server; {@code none} for no text. */
     public static final ConfigurationKey<String> AUTH_JWT_SCOPE_PREFIX =
             key("auth.jwt.scope_prefix", ValueForm.text("\\S{1,500}", "none, or a word without spaces"), "none");
     /** True if a JSON Web Token can have the right {@code manage}. */
@@ -156,7 +163,7 @@ public record ConfigurationKey<T>(String name, ValueForm<T> form, String default
     /** True if a Redis that evicts keys when full is accepted. */
     public static final ConfigurationKey<Boolean> REDIS_ALLOW_EVICTION =
             key("redis.allow_eviction", ValueForm.flag(), "false");
-    /** Longest wait for Redis to answer a command. After that the command has failed, with unknown outcome. */
+    /** Longest wait for Redis to respond to a command. After that the command has failed, with unknown outcome. */
     public static final ConfigurationKey<Long> REDIS_COMMAND_TIMEOUT =
             key("redis.command_timeout", ValueForm.duration("50ms", "5m"), "5s");
 
@@ -196,7 +203,7 @@ public record ConfigurationKey<T>(String name, ValueForm<T> form, String default
             "memory.max",
             ValueForm.shareOf("the JVM's greatest heap", Runtime.getRuntime().maxMemory(), "1MiB"),
             "25%");
-    /** Time without appends and reads after which a stream that is folded completely gives back its memory and files. */
+    /** Time without appends and reads after which a stream that is folded completely releases its memory and files. */
     public static final ConfigurationKey<Long> MEMORY_IDLE_AFTER =
             key("memory.idle_after", ValueForm.duration("1s", "24h"), "60s");
     /** Longest wait of an append for room in memory or in Redis. */
@@ -235,18 +242,18 @@ public record ConfigurationKey<T>(String name, ValueForm<T> form, String default
 
     public static final ConfigurationKey<Integer> LIMITS_FILTERS =
             key("limits.filters", ValueForm.count(1, 100_000), Integer.toString(FilterLimit.DEFAULT));
-    /** Bytes of requests and answers that one client may cause in a second. */
+    /** Bytes of requests and responses that one client may cause in a second. */
     public static final ConfigurationKey<Long> LIMITS_BYTES_PER_SECOND =
             key("limits.bytes_per_second", ValueForm.sizeOrNone("1KiB", "1TiB"), "none");
 
-    /** Greatest size of a tail, or of a page of a JSON read. A larger answer ends here and says so. */
+    /** Greatest size of a tail, or of a page of a JSON read. A larger response ends here and says so. */
     public static final ConfigurationKey<Long> PAGE_MAX_BYTES =
             key("page_max_bytes", ValueForm.size("8KiB", "1GiB"), "16MiB");
-    /** Greatest size of the events of one stripe whose place isn't final. */
+    /** Greatest size of the events of one stripe whose position isn't final. */
     public static final ConfigurationKey<Long> ACCEPTANCE_MAX_BYTES =
             key("acceptance_max_bytes", ValueForm.size("64KiB", "16GiB"), "64MiB");
 
-    /** Longest wait of a tail for a keeper. After that the tail answers without this keeper, and says so. */
+    /** Longest wait of a tail for a keeper. After that the tail responds without this keeper, and says so. */
     public static final ConfigurationKey<Long> TAIL_TIMEOUT =
             key("tail_timeout", ValueForm.duration("10ms", "1m"), "5s");
     /** Longest time until a sealed event is folded. This is a target; the real lag is shown. */
@@ -256,7 +263,10 @@ public record ConfigurationKey<T>(String name, ValueForm<T> form, String default
     /** Time within which the bytes of a deleted stream leave the files that the server can't simply remove. */
     public static final ConfigurationKey<Long> ERASE_WITHIN =
             key("erase_within", ValueForm.duration("4s", "365d"), "2d");
-    /** Longest time since the last run, or jump of the clock, after which retention and expiry go on without an operator. */
+    /**
+     * Longest time since the last run, or jump of the clock, after which retention and expiry continue without an
+     * operator.
+     */
     public static final ConfigurationKey<Long> RETENTION_MAX_PAUSE =
             key("retention_max_pause", ValueForm.durationOrNone("1h", "36500d"), "none");
     /** Bytes that the server holds for one slow subscriber. Above this, the subscriber is served at its own pace. */
@@ -293,14 +303,14 @@ public record ConfigurationKey<T>(String name, ValueForm<T> form, String default
     public static final ConfigurationKey<String> CLUSTER_URL = key("cluster.url", ConfigurationKey::nodeUrl, "auto");
     /** Authority that has signed the certificates of the nodes, in PEM form; {@code none} for those that Java trusts. */
     public static final ConfigurationKey<Path> CLUSTER_CA = key("cluster.ca", ValueForm.path(), "none");
-    /** The text by which the nodes know each other. */
+    /** The secret by which the nodes authenticate each other. */
     public static final ConfigurationKey<String> CLUSTER_SECRET = key("cluster.secret", ValueForm.secret(), "none");
-    /** Number of parts into which the cluster's streams are dealt. */
+    /** Number of shards among which the cluster's streams are divided. */
     public static final ConfigurationKey<Integer> CLUSTER_SHARDS = key("cluster.shards", ValueForm.count(1, 256), "12");
     /** Most uploads in a minute, of all shards together, that are made because of {@link #TIER_MAX_LAG}. */
     public static final ConfigurationKey<Integer> CLUSTER_UPLOADS_PER_MINUTE =
             key("cluster.uploads_per_minute", ValueForm.countOrNone(1, 10_000_000), "none");
-    /** Silence of a node after which others take over what it has. */
+    /** Silence of a node after which others take over its shards. */
     public static final ConfigurationKey<Long> CLUSTER_DEAD_AFTER =
             key("cluster.dead_after", ValueForm.duration("500ms", "1m"), "2500ms");
     /** True if shards serve without the tier after a take-over from a silent node, and after a change of Redis. */
@@ -321,7 +331,7 @@ public record ConfigurationKey<T>(String name, ValueForm<T> form, String default
                     .toList(),
             "");
 
-    /** Beginnings of the names of streams that have figures of their own in {@code /metrics}. */
+    /** Beginnings of the names of streams that have metrics of their own in {@code /metrics}. */
     public static final ConfigurationKey<List<String>> METRICS_STREAMS = key(
             "metrics.streams",
             ValueForm.list("[^\\p{Cntrl},]{1,200}", "the beginning of a stream's name, without comma"),

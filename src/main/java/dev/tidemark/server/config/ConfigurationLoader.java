@@ -95,7 +95,7 @@ public final class ConfigurationLoader {
     private void write(String name, String text, String source) {
         String sources = ConfigurationKey.ADOPT_SOURCES.name();
         if (name.startsWith(sources + ".")) {
-            // The names below this one are free.
+            // The names below this key are chosen by the user.
             Written before = written.get(sources);
             String added = name.substring(sources.length() + 1) + "=" + text;
             written.put(sources, new Written(before == null ? added : before.text() + "," + added, source));
@@ -182,7 +182,10 @@ public final class ConfigurationLoader {
         return defaults;
     }
 
-    /** A contradiction would fail each append that creates a stream. A lifetime is left out where it doesn't fit. */
+    /**
+     * Refuses a rule that contradicts the defaults, which would fail each append that creates a stream. Lifetimes
+     * aren't checked, because one that doesn't fit is left out.
+     */
     private static void checkRule(StreamRule rule, StreamSettings defaults) {
         Map<Setting, Object> retention = new EnumMap<>(rule.lifetimes());
         retention.keySet().removeIf(Setting::isLifetime);

@@ -35,7 +35,10 @@ public final class EdgeSettings {
     private static final int FILES_KEPT = 512;
     /** Number of connections that are always allowed, however low the limit for open files is. */
     public static final int CONNECTIONS_MIN = 100;
-    /** Time for which a node that stops keeps unused connections, so that their next answers can say that they are the last. */
+    /**
+     * Time for which a node that stops keeps unused connections, so that their next responses can say that they are the
+     * last.
+     */
     private static final long NODE_PART_MS = 1_000;
     /** Divisor of the connections that a node's machine bears: there are those of clients, those from other nodes, and those to them. */
     private static final int NODE_PART = 3;

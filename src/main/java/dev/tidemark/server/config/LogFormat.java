@@ -11,7 +11,7 @@ import org.slf4j.LoggerFactory;
 public final class LogFormat {
     private LogFormat() {}
 
-    /** Makes the log what the configuration says. Call this before anything is logged. */
+    /** Applies {@code log.format}. Call this before anything is logged. */
     public static void use(Configuration configuration) {
         if (configuration.get(ConfigurationKey.LOG_FORMAT).equals("json")
                 && LoggerFactory.getILoggerFactory() instanceof LoggerContext context

@@ -48,7 +48,7 @@ public final class PathText {
             return Path.of(text);
         }
         if (Files.exists(folder.resolve(text))) {
-            // Expanding would leave the streams behind that lie there.
+            // Expanding the path would abandon the streams that lie in this folder.
             LOG.warn(
                     "'{}' is taken as it is written, because {} exists; move that, or write this full path",
                     text,

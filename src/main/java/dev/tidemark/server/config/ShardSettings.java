@@ -155,7 +155,10 @@ public final class ShardSettings {
                 get(ConfigurationKey.METRICS_STREAMS));
     }
 
-    /** Servers that don't know blocks don't know long files either. */
+    /**
+     * The size of long files; 0 for none. They are off without blocks, because servers that don't know blocks don't
+     * know long files either.
+     */
     private long fileBytes() {
         long chosen = get(ConfigurationKey.ARCHIVE_FILE_BYTES);
         if (chosen == Units.NONE || !get(ConfigurationKey.ARCHIVE_BLOCKS)) {
@@ -164,7 +167,10 @@ public final class ShardSettings {
         return chosen == LongFiles.DEFAULT && beganWith >= StoredFormat.LONG_FILES ? FileBounds.DEFAULT_BYTES : chosen;
     }
 
-    /** Servers that don't know blocks don't know the shared queue either. */
+    /**
+     * The options of the shared queue. It is off without blocks, because servers that don't know blocks don't know the
+     * shared queue either.
+     */
     private QueueOptions young(Predicate<StreamName> isOurs) {
         long chosen = get(ConfigurationKey.ARCHIVE_YOUNG_BYTES);
         QueueOptions.Choice choice = chosen == ConfigurationKey.YOUNG_AUTO

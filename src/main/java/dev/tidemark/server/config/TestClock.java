@@ -35,7 +35,7 @@ public final class TestClock implements Clock {
         LOG.warn("{}", what());
     }
 
-    /** The machine's own clock, unless a test wants another one. That one looks at its file again and again. */
+    /** The machine's own clock, unless a test wants another one. A test's clock polls its file. */
     public static Clock of(Configuration configuration) {
         if (!isWanted(configuration)) {
             return Clock.system();

@@ -15,18 +15,19 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * Figures over all adopted streams, collected in one walk without I/O.
+ * Metrics over all adopted streams, collected in one walk without I/O.
  *
  * @param streams number of adopted streams
  * @param behind entries that Redis has and that weren't read yet
  * @param marginMs the shortest margin; {@link Long#MAX_VALUE} if nobody trims
- * @param held entries that stay in Redis beyond the windows, because a consumer group needs them, or one is too large for the archive
+ * @param held entries that stay in Redis beyond the windows, because a consumer group needs them, or one is too large
+ *     for the archive
  * @param warnings the first few sentences about single streams that an operator should know
  * @param more number of further ones
  */
 record AdoptionTotals(int streams, long behind, long marginMs, long held, List<String> warnings, int more) {
     private static final int WARNINGS_MAX = 3;
-    /** A consumer group that keeps a trim from going on is told of after an hour, or after ten times the window. */
+    /** A consumer group that blocks a trim is reported after an hour, or after ten times the window. */
     private static final long PATIENCE_MS = 3_600_000;
 
     private static final int PATIENCE_WINDOWS = 10;

@@ -1,6 +1,9 @@
 package dev.tidemark.server.health;
 
-/** Tells whether garbage collection took nearly all of the last ten seconds. One thread asks, a few times a second. Takes no memory. */
+/**
+ * Detects that garbage collection took nearly all of the last ten seconds. One thread calls, a few times a second.
+ * Allocates no memory.
+ */
 final class CollectionShare {
     static final long WINDOW_NS = 10_000_000_000L;
     private static final int PERCENT = 90;

@@ -1,6 +1,9 @@
 package dev.tidemark.server.health;
 
-/** Advises the shared queue to the operator of older data, who has many streams and hasn't chosen {@code archive.young_bytes}. */
+/**
+ * Recommends the shared queue to an operator who has older data with many streams, and hasn't chosen {@code
+ * archive.young_bytes}.
+ */
 final class FoldAdvice {
     private static final int STREAMS_MIN = 1_000;
 

@@ -14,7 +14,7 @@ import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 
-/** The metrics of a shard's consumer groups. Loads those that nobody has used, because their consumers may be dead. Blocks. */
+/** The metrics of a shard's consumer groups. Also loads unused groups, because their consumers may be dead. Blocks. */
 final class GroupMetrics {
 
     /** Most groups with series of their own. Those that are furthest behind come first. */
@@ -64,7 +64,7 @@ final class GroupMetrics {
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
         } catch (ExecutionException | TimeoutException unfinished) {
-            // The streams without an answer are counted.
+            // The streams without a response are counted as unknown.
         }
     }
 

@@ -38,11 +38,11 @@ public final class HealthChecks implements Health {
     private final boolean isQueueOffByDefault;
     private final @Nullable StoreUrl store;
     private final long startedMs;
-    /** The last result of each check by name, which tells since when the check has its status. */
+    /** The last result of each check by name, which shows since when the check has its status. */
     private final Map<String, Check> last = new ConcurrentHashMap<>();
 
     /**
-     * @param processMetrics adds the figures of the process; none on a node
+     * @param processMetrics adds the metrics of the process; none on a node
      * @param accessWarnings about tokens, keys and certificates
      * @param isOlderData true if the default of {@code archive.young_bytes} is none for this shard
      */

@@ -60,7 +60,10 @@ public final class HeapPeaks {
                 .sum();
     }
 
-    /** Takes the pauses of a period. A peak is over when they have fallen to half. */
+    /**
+     * Records the pauses of a period. True if a collection is due after a peak, which is over when the pauses have
+     * fallen to half.
+     */
     boolean isCollectionDue(long pausesMs) {
         if (peakMs >= PEAK_MS_MIN && pausesMs <= peakMs / 2) {
             peakMs = 0;

@@ -10,9 +10,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Lets a process without load give heap back to the system. By itself the JVM does so only when garbage is collected, and a server without load
- * doesn't collect any. The added collection is concurrent, and comes only if there was none for a while. Afterwards at most as much heap is
- * free as is in use.
+ * Lets a process without load return heap to the system. By itself the JVM does so only when garbage is collected, and
+ * a server without load doesn't collect any. The added collection is concurrent, and comes only if there was none for a
+ * while. Afterwards at most as much heap is free as is in use.
  */
 public final class HeapReturn {
     private static final String INTERVAL = "G1PeriodicGCInterval";
@@ -44,8 +44,8 @@ public final class HeapReturn {
     }
 
     /**
-     * The same for a server that may have idle streams. A collection visits each of them, so each lengthens the interval by a millisecond.
-     * That keeps their share of a core the same, however many there are.
+     * Like {@link #every(long)}, for a server that may have idle streams. A collection visits each idle stream, so each
+     * lengthens the interval by a millisecond. That keeps their share of a core the same, however many there are.
      */
     public static void every(long ms, Vertx vertx, IntSupplier idleStreams) {
         if (every(ms)) {

@@ -22,7 +22,7 @@ import org.slf4j.LoggerFactory;
 import org.slf4j.Marker;
 
 /**
- * Ends the process when its heap is exhausted. A restart loses no acknowledged event, while a JVM without memory answers nobody and
+ * Ends the process when its heap is exhausted. A restart loses no acknowledged event, while a JVM without memory serves no request and
  * can't even be stopped. Any of three signs shows that the heap is exhausted:
  *
  * <ul>
@@ -31,7 +31,7 @@ import org.slf4j.Marker;
  *   <li>garbage collection took nearly all of the last seconds.
  * </ul>
  *
- * <p>The last two signs only count if the heap stays nearly full after a collection. So a process goes on that was suspended during a
+ * <p>The last two signs only count if the heap stays nearly full after a collection. So a process survives that was suspended during a
  * collection, or had to be read back from swap. A lack of memory outside the heap doesn't end the process, but only the connection that
  * asked for that memory.
  */
@@ -46,7 +46,7 @@ public final class HeapWatch {
 
     private static final int FULL_PERCENT = 90;
 
-    /** Beginnings of the JVM's messages for a lack of heap, or of room for classes. Only a restart gives back either. */
+    /** Beginnings of the JVM's messages for a lack of heap, or of room for classes. Only a restart frees either. */
     private static final List<String> EXHAUSTED =
             List.of("Java heap space", "GC overhead limit exceeded", "Metaspace", "Compressed class space");
 
@@ -85,8 +85,8 @@ public final class HeapWatch {
     }
 
     /**
-     * Looks until the heap is exhausted. A look takes no memory, or a few bytes if there is a suspicion. If these can't be had, the heap is
-     * exhausted.
+     * Checks periodically until the heap is exhausted. A check allocates nothing, or a few bytes if there is a
+     * suspicion. If that allocation fails, the heap is exhausted.
      */
     private void run() {
         try {

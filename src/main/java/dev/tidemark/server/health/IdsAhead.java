@@ -15,7 +15,7 @@ final class IdsAhead {
 
     private IdsAhead() {}
 
-    /** Empty if all is well. Looks at the streams only if the shard has ever reserved ids that far ahead. */
+    /** The warning; empty if all is well. Checks the streams only if the shard has ever reserved ids that far ahead. */
     static String warning(IdReservation ids, Collection<KeeperStream> awake, long nowMs) {
         long normalMs = nowMs + AHEAD_MS_MAX;
         if (Math.max(ids.usedMs(), ids.furthestMs()) <= normalMs) {

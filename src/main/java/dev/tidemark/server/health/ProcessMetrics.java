@@ -65,7 +65,7 @@ public final class ProcessMetrics {
         registry.getPrometheusRegistry().register((Collector) () -> build);
     }
 
-    /** Blocks. */
+    /** Adds the metrics of the process. Blocks. */
     public void measure(Scrape out) {
         String appends = "Time from a whole append request to its acknowledgement";
         out.histogram("tidemark_append_seconds", appends, ofEdges(edge -> edge.figures.liveAcks), "ack", "live");
@@ -78,7 +78,7 @@ public final class ProcessMetrics {
         out.append(registry.scrape());
     }
 
-    /** The subscribers belong to the node, and to none of its shards. */
+    /** Adds the metrics of relays and subscribers, which belong to the node and to none of its shards. */
     public static void relays(Relays relays, Scrape out) {
         ServerMetrics.subscribers(out, relays.subscriptions(), relays.subscriptionsBehind());
         out.gauge(

@@ -18,8 +18,8 @@ import dev.tidemark.tier.sync.TierSync;
 import java.util.List;
 
 /**
- * A shard's part of one answer of {@code /metrics}: figures that its parts keep anyway. Every counter is there from the start, with 0, so
- * that alerts have something to compare with.
+ * A shard's part of one response of {@code /metrics}: metrics that its parts keep anyway. Every counter is there from
+ * the start, with 0, so that alerts have something to compare with.
  */
 final class ServerMetrics {
     private final ShardFigures shard;
@@ -147,8 +147,8 @@ final class ServerMetrics {
                 "tidemark_disk_free_bytes",
                 "Free bytes on the disk of the archives",
                 shard.disk().archiveFreeBytes());
-        // A gauge, because it tells what is wrong now, and falls when that is mended or announced. In a counter, one
-        // loss would grow with each look.
+        // A gauge, because it shows what is wrong now, and falls when that is repaired or announced. In a counter, one
+        // loss would grow with each audit.
         out.gauge(
                 "tidemark_audit_mismatches",
                 "Ordinals that audits find neither archived, live, void nor announced as lost, or more than once",

@@ -8,21 +8,21 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * Figures over all streams, collected in one walk for one answer of {@code /metrics}. The walk does no I/O.
+ * Totals over all streams, collected in one walk for one response of {@code /metrics}. The walk does no I/O.
  *
  * @param streams number of streams, with those that are being created
  * @param idle number of those that are idle
  * @param overRetained events that retention wants gone but that aren't folded
  * @param foldLagMs age of the oldest event that isn't folded
  * @param archiveBytes bytes of all archives
- * @param chosen streams that have figures of their own
+ * @param chosen streams that have metrics of their own
  */
 record StreamTotals(int streams, int idle, long overRetained, long foldLagMs, long archiveBytes, List<Chosen> chosen) {
 
-    /** A stream that has figures of its own. */
+    /** A stream that has metrics of its own. */
     record Chosen(KeeperStream stream, Seam seam) {}
 
-    /** @param prefixes beginnings of the names of streams that have figures of their own */
+    /** @param prefixes beginnings of the names of streams that have metrics of their own */
     static StreamTotals of(ShardFigures shard, List<String> prefixes) {
         int idle = shard.idleStreams().getAsInt();
         // The walk would miss the streams that become idle meanwhile, and count twice those that wake.

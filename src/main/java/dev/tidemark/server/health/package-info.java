@@ -1,4 +1,4 @@
-/** Health, metrics, and what ends a server that can't go on. */
+/** Health checks, metrics, and the watches over the heap. */
 @NullMarked
 @CheckReturnValue
 package dev.tidemark.server.health;
