@@ -15,17 +15,17 @@ import java.security.SecureRandom;
 import java.util.NavigableSet;
 import java.util.function.Function;
 
-/** The streams of a cluster. Learns everything by calls to shards, so a stream may be on any node, or spread over several. */
+/** The {@link Keyspace} of a cluster. Every look-up is a call to a shard, so a stream may be on any node, or spread over several. */
 public record ClusterKeyspace(
         Reads reads, StreamNames names, Function<StreamName, Future<NavigableSet<Position>>> blanksOf)
         implements Keyspace {
     private static final SubscribeRequest FROM_NOW =
             new SubscribeRequest("latest", -1, View.SEALED, false, SubscribeRequest.Slow.SKIP);
 
-    /** Some clients keep a cursor in a double. */
+    /** Upper bound of a base, because some clients keep a cursor in a double. */
     private static final long CURSOR_BASE_MAX = 1L << 52;
 
-    /** Each node has another base, so that none mistakes the cursor of another node for its own. */
+    /** Chooses a random base, so that no node mistakes another node's cursor for its own. */
     @Override
     public long cursorBase() {
         return new SecureRandom().nextLong(CURSOR_BASE_MAX);

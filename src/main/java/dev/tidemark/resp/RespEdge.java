@@ -195,7 +195,7 @@ public final class RespEdge extends VerticleBase {
         }
     }
 
-    /** Ends reads that wait for events, waits for the other answers under way, and closes. */
+    /** Ends reads that wait for events, waits for the other running replies, and closes. */
     @Override
     public Future<?> stop() {
         stopping = true;

@@ -10,7 +10,7 @@ import org.jspecify.annotations.Nullable;
  * @param host address to listen on
  * @param port TCP port, which the edges of one Vert.x instance share
  * @param tls certificates; null for plain TCP
- * @param pingMs time without any answer after which a client's machine is lost
+ * @param pingMs time without any response after which a client's machine counts as lost
  * @param closeMs time that a shutdown, or the closing of one connection, may take
  */
 public record RespOptions(

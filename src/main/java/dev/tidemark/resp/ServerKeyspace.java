@@ -14,7 +14,7 @@ import java.util.List;
 import java.util.NavigableSet;
 import org.jspecify.annotations.Nullable;
 
-/** The streams of a single server. Answers from their snapshots, without a read. */
+/** The {@link Keyspace} of a single server. Uses the streams' snapshots, without reading events. */
 public final class ServerKeyspace implements Keyspace, StreamNames {
     private final Streams streams;
 

@@ -20,11 +20,11 @@ final class AckCommand {
     private final Groups groups;
     private final NamedGroup group;
 
-    /** The ids of all good requests. */
+    /** The ids of all valid requests. */
     private final List<Position> ids = new ArrayList<>();
-    /** For each request, the reason why it is refused; null for a good one. */
+    /** For each request, the reason why it is refused; null for a valid one. */
     private final List<@Nullable ErrorReply> errors = new ArrayList<>();
-    /** Those of the ids that weren't pending. */
+    /** The ids that weren't pending. */
     private final List<Position> ignored = new ArrayList<>();
 
     private AckCommand(Answer answer, Groups groups) {
@@ -34,7 +34,9 @@ final class AckCommand {
         answer.requests.forEach(this::parse);
     }
 
-    /** In a transaction, the new entries are stored first. So a fault may repeat the work behind an entry, but never loses its results. */
+    /**
+     * Runs the command. In a transaction, the new entries are stored first. So a fault may repeat the work for an entry, but never loses that work's results.
+     */
     static Future<Void> run(Answer answer, CommandPorts ports, Writing writing) {
         Transaction transaction = answer.transaction();
         if (transaction == null) {
@@ -81,7 +83,7 @@ final class AckCommand {
                 });
     }
 
-    /** An id that several requests have counts for the first of them. So the ignored ones are found from the end. */
+    /** Writes each request's count. An id that several requests have counts for the first of them, so the ignored ids are matched from the end. */
     private void write() {
         int[] counts = new int[errors.size()];
         int id = ids.size();

@@ -26,8 +26,8 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * {@code XADD key [NOMKSTREAM] [MAXLEN …] id field value …}, for all requests of a pipeline or a transaction. Those with {@code *} are one
- * append. An id of the client's own is an import, and goes alone. So does an entry with {@code IDMP}.
+ * {@code XADD key [NOMKSTREAM] [MAXLEN …] id field value …}, for all requests of a pipeline or a transaction. Those with {@code *} are one append. An entry
+ * with an id from the client is an import, and is appended alone. So is an entry with {@code IDMP}.
  */
 final class AddCommand {
     /** Most tries of {@code ms-*}, between which other clients may take the next id. */
@@ -71,7 +71,7 @@ final class AddCommand {
         });
     }
 
-    /** Refuses a request that can't be in one append with those before it. */
+    /** Refuses a queued {@code XADD} that can't share an append with the transaction's earlier ones. */
     static void checkQueued(Request request, Transaction transaction, Limits limits) {
         List<Request> before = transaction.additions;
         if (!before.isEmpty() && !Arrays.equals(before.get(0).word(1), request.word(1))) {
@@ -100,7 +100,7 @@ final class AddCommand {
         }
     }
 
-    /** Completes when each request has its answer. */
+    /** Stores the entries of these requests. Completes when each request has its outcome. */
     private static Future<List<Addition>> store(
             Answer answer, List<Request> requests, CommandPorts ports, Writing writing) {
         List<Addition> additions = new ArrayList<>(requests.size());
@@ -153,7 +153,7 @@ final class AddCommand {
         });
     }
 
-    /** Answers the additions with {@code NOMKSTREAM} that come before the one that creates the stream. */
+    /** Handles the leading additions with {@code NOMKSTREAM}, which get no id if the stream doesn't exist. Returns the additions to append. */
     private Future<List<Addition>> withoutThoseThatFindNoStream(List<Addition> batch) {
         int leading = (int) batch.stream().takeWhile(one -> !one.creates()).count();
         if (leading == 0 || leading == batch.size()) {
@@ -221,7 +221,7 @@ final class AddCommand {
         return failure instanceof Problem problem && problem.kind() == kind;
     }
 
-    /** The stream's last id, if the failure is the refusal of an imported id and names it. */
+    /** Returns the stream's last id, if the failure is the refusal of an imported id and names it; otherwise null. */
     private static @Nullable EventId lastIdTold(Throwable failure) {
         return failure instanceof Problem problem && problem.fields().get("last") instanceof String last
                 ? EventId.parseOrNull(last)
@@ -235,7 +235,7 @@ final class AddCommand {
                         : "the id " + id.position() + " is ahead of the server's clock; send * as the id");
     }
 
-    /** The reply for a failed append. Only one that has stored nothing for certain invites the client to send it again. */
+    /** Builds the reply for a failed append. The client is asked to retry only if the append has certainly stored nothing. */
     static ErrorReply error(Throwable failure) {
         Problem problem = failure instanceof Problem known ? known : null;
         if (problem == null || mayHaveStored(problem)) {

@@ -5,11 +5,11 @@ import dev.tidemark.resp.protocol.Request;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The options of {@code XADD} and {@code XTRIM}. Those for trimming are checked as Redis checks them, and then have no effect: they could
- * only mean the live log, which the stream's settings bound.
+ * The options of {@code XADD} and {@code XTRIM}. Those for trimming are checked as Redis checks them, and then have no effect: they could only mean the live
+ * log, which the stream's settings bound.
  *
  * @param creates false for {@code NOMKSTREAM}
- * @param idAt place of the id among the words; the number of words if there is none
+ * @param idAt index of the id among the words; the number of words if there is none
  * @param id null for {@code *}
  * @param choosesSeq true for {@code ms-*}
  * @param empties true for {@code MAXLEN 0}
@@ -73,10 +73,10 @@ record AddOptions(
         private boolean isRough;
         private boolean hasPolicy;
         private boolean empties;
-        /** Negative if there is none. */
+        /** The value of {@code LIMIT}; negative if there is none. */
         private long limit = -1;
 
-        /** Takes the option at a place, if it is one for trimming. Gives the place behind what was taken. */
+        /** Parses the option at an index, if it is one for trimming. Returns the index after the parsed words. */
         int take(Request request, int at) {
             if (!hasPolicy && (request.is(at, "keepref") || request.is(at, "delref") || request.is(at, "acked"))) {
                 hasPolicy = true;

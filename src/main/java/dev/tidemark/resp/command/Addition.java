@@ -12,9 +12,9 @@ import java.util.Objects;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
-/** One {@code XADD}, from its words to its answer. It is open until it has an id or an error, or has found no stream. */
+/** One {@code XADD}, from its words to its reply. An addition is open until it has an id or an error, or has found no stream. */
 final class Addition implements Consumer<ReplyWriter> {
-    /** The event of an addition that is open; null once it has its answer. */
+    /** The event to append; null once the addition has its outcome. */
     private @Nullable NewEvent event;
 
     private boolean creates;
@@ -23,7 +23,7 @@ final class Addition implements Consumer<ReplyWriter> {
     private @Nullable Position id;
     private @Nullable ErrorReply error;
 
-    /** Checks a request. One that is wrong has its answer at once. */
+    /** Parses a request. An invalid one has its error at once. */
     Addition(Request request, Limits limits) {
         try {
             AddOptions options = AddOptions.parse(request, true);
@@ -62,7 +62,7 @@ final class Addition implements Consumer<ReplyWriter> {
         for (byte[] part : fields) {
             bytes += part.length;
         }
-        // The text may be six times as long, so it isn't made for fields that are too large by themselves.
+        // The JSON text may be six times as long as the fields, so it isn't built if the fields alone are too large.
         NewEvent event = bytes > limits.eventBytesMax() ? null : EventFields.event(fields, id);
         if (event == null || event.payload().length > limits.eventBytesMax()) {
             throw ErrorReply.error("the fields have " + (event == null ? "more than " + bytes : event.payload().length)
@@ -103,7 +103,7 @@ final class Addition implements Consumer<ReplyWriter> {
         return event != null && event.importId() != null;
     }
 
-    /** For {@code ms-*}: goes on with the id behind the stream's last one. False if that isn't in the same millisecond. */
+    /** For {@code ms-*}: moves to the id after the stream's last one. Returns false if that id isn't in the same millisecond. */
     boolean movesBehind(EventId last) {
         NewEvent before = event();
         Position next = last.position().next();
@@ -114,7 +114,7 @@ final class Addition implements Consumer<ReplyWriter> {
         return true;
     }
 
-    // ---- the answer
+    // ---- the outcome
 
     void stored(Position given) {
         event = null;

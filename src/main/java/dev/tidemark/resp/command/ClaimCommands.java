@@ -17,13 +17,13 @@ import java.util.List;
 import java.util.Locale;
 import org.jspecify.annotations.Nullable;
 
-/** {@code XCLAIM} and {@code XAUTOCLAIM}: hand pending entries to a consumer. */
+/** {@code XCLAIM} and {@code XAUTOCLAIM}: assign pending entries to a consumer. */
 final class ClaimCommands {
     private static final int CONSUMER = 3;
     private static final int IDLE = 4;
     private static final int FIRST_ID = 5;
     private static final int AUTO_COUNT = 100;
-    /** Greatest COUNT that Redis takes. */
+    /** Greatest COUNT that Redis accepts. */
     private static final long AUTO_COUNT_MAX = Long.MAX_VALUE / 16;
 
     private final Groups groups;
@@ -97,7 +97,7 @@ final class ClaimCommands {
                     entries.skipsBlanks());
         }
 
-        /** Takes an option, and gives the number of its words. */
+        /** Parses an option, and returns the number of its words. */
         private int option(int at) {
             String option = request.name(at);
             forces |= option.equals("force");
@@ -123,7 +123,7 @@ final class ClaimCommands {
                             + " option argument for XCLAIM"));
         }
 
-        /** Redis takes a negative number as no number. */
+        /** Returns null for a negative number, which Redis treats as absent. */
         private static @Nullable Long notNegative(long number) {
             return number < 0 ? null : number;
         }

@@ -41,7 +41,7 @@ final class ClientCommands {
         answer.out.word("OK");
     }
 
-    /** {@code AUTH [user] token}. The user's name tells nothing, because a token is enough. */
+    /** {@code AUTH [user] token}. The user's name is ignored, because a token is enough. */
     static void authenticate(Answer answer) {
         Request request = answer.request;
         if (request.count() > 3) {

@@ -17,8 +17,8 @@ import java.util.function.Function;
  * @param arity number of words; a negative one is the least number
  * @param group group in Redis's documentation
  * @param summary describes it to people
- * @param keys place of the first key among the words, place of the last one, and the step between two; zeros for no keys
- * @param run answers a request; the answer has ended when the future completes
+ * @param keys index of the first key among the words, index of the last one, and the step between two; zeros for no keys
+ * @param run handles a request; the reply has ended when the future completes
  * @param parts subcommands by their names; empty for most commands
  */
 record Command(
@@ -29,16 +29,16 @@ record Command(
         Keys keys,
         Function<Answer, Future<Void>> run,
         Map<String, Command> parts) {
-    /** Places of keys among the words of a request. */
+    /** The indexes of the keys among a request's words. */
     record Keys(int first, int last, int step) {
         static final Keys NONE = new Keys(0, 0, 0);
         static final Keys ONE = new Keys(1, 1, 1);
         static final Keys ALL = new Keys(1, -1, 1);
-        /** One key, behind a subcommand. */
+        /** One key, after a subcommand. */
         static final Keys SECOND = new Keys(2, 2, 1);
     }
 
-    /** A command that answers at once. */
+    /** Wraps a command that replies at once. */
     static Function<Answer, Future<Void>> now(Consumer<Answer> run) {
         return answer -> {
             run.accept(answer);

@@ -8,7 +8,7 @@ package dev.tidemark.resp.command;
  * @param ignoresXdel true for {@code resp.xdel: ignore}
  */
 public record CommandOptions(int entriesMax, OnGap onGap, OnExpire onExpire, boolean skipsBlanks, boolean ignoresXdel) {
-    /** With the defaults for erased events and {@code XDEL}. */
+    /** Creates options with the defaults for erased events and {@code XDEL}. */
     public CommandOptions(int entriesMax, OnGap onGap, OnExpire onExpire) {
         this(entriesMax, onGap, onExpire, false, false);
     }

@@ -14,17 +14,16 @@ import java.util.concurrent.atomic.AtomicInteger;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Things that commands use.
+ * The services that commands use.
  *
  * @param reads reads streams
  * @param keyspace finds and follows streams
  * @param writing null for a port that only reads
  * @param tails wakes reads that wait for events
- * @param cursors the places of clients that list streams
+ * @param cursors the positions of clients that list streams
  * @param blocked number of clients of all edges that wait for events
  * @param limits limits for each client
  * @param loop the event loop that runs the commands
- * @param clock tells the time
  */
 public record CommandPorts(
         Reads reads,
@@ -53,7 +52,7 @@ public record CommandPorts(
     /**
      * Counts a client as one that waits for events.
      *
-     * @return ends that
+     * @return an action that ends the counting
      * @throws Problem if the client has too many subscriptions
      */
     Runnable block(Answer answer) {
@@ -86,7 +85,7 @@ public record CommandPorts(
         return new EntryRange.Rules(new Entries(reads, keyspace, false), options.entriesMax(), true);
     }
 
-    /** The rules for a reply that is only about the entries that are there. */
+    /** The rules for a reply that describes only the existing entries, and so passes gaps silently. */
     EntryRange.Rules passingGaps() {
         return new EntryRange.Rules(entries(), options.entriesMax(), true);
     }

@@ -20,7 +20,7 @@ import org.jspecify.annotations.Nullable;
 
 /** The table of all commands. All others are refused, as a Redis refuses a command that it doesn't know. */
 public final class Commands {
-    /** Commands for clients that haven't shown a token yet. */
+    /** Commands for clients that haven't presented a token yet. */
     private static final Set<String> FOR_ALL = Set.of("auth", "hello", "quit", "reset");
     /** Words that only web pages and other clients of HTTP send. A page may send them to any port of the user's machine. */
     private static final Set<String> HTTP = Set.of("post", "host:");
@@ -190,7 +190,7 @@ public final class Commands {
 
     // ---- running
 
-    /** Runs a command. The answer has ended when the future completes. */
+    /** Runs a command. The reply has ended when the future completes. */
     public Future<Void> run(Answer answer) {
         Request request = answer.request;
         if (HTTP.contains(request.name(0))) {
@@ -256,7 +256,7 @@ public final class Commands {
         return text.substring(0, Math.min(text.length(), QUOTED_CHARS_MAX));
     }
 
-    /** Stands for commands that are nothing without a subcommand. Their arity refuses them before. */
+    /** The action of a command that needs a subcommand. The check of its arity normally refuses such a request first. */
     static Future<Void> noPart(Answer answer) {
         return Future.failedFuture(Command.wrongNumber(answer.request.name(0)));
     }

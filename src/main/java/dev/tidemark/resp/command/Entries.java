@@ -14,7 +14,7 @@ import java.util.NavigableSet;
 import java.util.stream.Stream;
 
 /**
- * The events of streams that are entries to Redis clients.
+ * Reads and counts the events that Redis clients see as entries.
  *
  * @param skipsBlanks true if a blank is a deleted entry, as with {@code resp.erased: skip}; false if all events are entries
  */
@@ -49,7 +49,7 @@ record Entries(Reads reads, Keyspace keyspace, boolean skipsBlanks) {
                 .count();
     }
 
-    /** The result of a claim with its blanks among the gone entries. A node of release 0.4.0 hands blanks out, whatever the claim asks for. */
+    /** Moves the blanks of a claim's result to its gone entries. A node of release 0.4.0 delivers blanks, whatever the claim asks for. */
     Claimed shown(Claimed claimed) {
         if (!skipsBlanks || claimed.events().stream().noneMatch(Entries::isBlank)) {
             return claimed;

@@ -8,7 +8,7 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
- * An id as it stands in a command: {@code 1764440000123-4}, {@code 1764440000123}, {@code -} or {@code +}.
+ * An id as it is written in a command: {@code 1764440000123-4}, {@code 1764440000123}, {@code -} or {@code +}.
  *
  * @param ms unsigned
  * @param seq unsigned
@@ -25,12 +25,12 @@ record EntryId(long ms, long seq) {
     /** Most digits that always fit a long. */
     private static final int PLAIN_DIGITS_MAX = 18;
 
-    /** An id, {@code -} or {@code +}. */
+    /** Parses an id, {@code -} or {@code +}. */
     static EntryId orSign(byte[] word) {
         return parse(word, 0, true);
     }
 
-    /** The first id that a range has. {@code (} before an id leaves that one out. */
+    /** Parses the start of a range, and returns its first id. {@code (} before an id excludes that id. */
     static EntryId rangeStart(byte[] word) {
         if (!isExclusive(word)) {
             return parse(word, 0, true);
@@ -42,7 +42,7 @@ record EntryId(long ms, long seq) {
         return id.seq == MAX ? new EntryId(id.ms + 1, 0) : new EntryId(id.ms, id.seq + 1);
     }
 
-    /** The last id that a range has. {@code (} before an id leaves that one out. */
+    /** Parses the end of a range, and returns its last id. {@code (} before an id excludes that id. */
     static EntryId rangeEnd(byte[] word) {
         if (!isExclusive(word)) {
             return parse(word, MAX, true);
@@ -54,13 +54,13 @@ record EntryId(long ms, long seq) {
         return id.seq == 0 ? new EntryId(id.ms - 1, MAX) : new EntryId(id.ms, id.seq - 1);
     }
 
-    /** An id that must be one, and not {@code -} or {@code +}. */
+    /** Parses an id, and refuses {@code -} and {@code +}. */
     static EntryId exact(byte[] word) {
         EntryId plain = plainOrNull(word);
         return plain == null ? parse(word, 0, false) : plain;
     }
 
-    /** The short way for ids as the server writes them. */
+    /** The fast path for ids as the server writes them; null for any other form. */
     private static @Nullable EntryId plainOrNull(byte[] word) {
         long ms = -1;
         long number = 0;
@@ -114,12 +114,12 @@ record EntryId(long ms, long seq) {
         return ErrorReply.error("Invalid stream ID specified as stream command argument");
     }
 
-    /** The place of this id. */
+    /** This id as a position. */
     Position position() {
         return new Position(Position.held(ms), Position.held(seq));
     }
 
-    /** The place before the first event that a read from this id on gives. */
+    /** The position just before this id, from which a read includes the id. */
     Position before() {
         return position().previous();
     }

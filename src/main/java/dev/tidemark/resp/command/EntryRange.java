@@ -18,14 +18,14 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The entries of one stream in an answer. An array begins with its size, so the entries are counted first. The first pages are kept for
- * writing. If there are more, the rest is read once more while the client takes the answer, so that memory stays flat.
+ * The entries of one stream in a reply. An array begins with its size, so the entries are counted first. The first pages are kept for writing. Any further
+ * pages are read a second time while the client reads the reply, so that memory use stays flat.
  *
- * <p>The array ends before a gap, because Redis has no word for one. A range that begins with a gap is refused.
+ * <p>The array ends before a gap, because Redis's protocol can't express one. A range that begins with a gap is refused.
  */
 final class EntryRange {
     private static final int PAGE_EVENTS = 8_192;
-    /** Bytes of events that all ranges of one answer may keep. */
+    /** Bytes of events that all ranges of one reply may keep. */
     private static final long KEPT_BYTES_MAX = 512 << 10;
 
     /**
@@ -36,10 +36,10 @@ final class EntryRange {
      */
     record Rules(Entries entries, long entriesMax, boolean passesGaps) {}
 
-    /** The events that the ranges of one answer keep. */
+    /** Counts the heap of the pages that all ranges of one reply keep. */
     static final class Kept {
         private long bytes;
-        /** True if each range keeps its first page, however large: for an answer with few ranges that shows their first entries. */
+        /** True if each range keeps its first page, however large: for a reply with few ranges that shows their first entries. */
         boolean firstPages;
     }
 
@@ -55,7 +55,7 @@ final class EntryRange {
     private @Nullable Position lastKept;
 
     private @Nullable Position last;
-    /** The gap at which the answer ends; null while there is none. */
+    /** The gap at which the reply ends; null while there is none. */
     private @Nullable Gap gap;
 
     private long count;
@@ -87,7 +87,7 @@ final class EntryRange {
 
     // ---- counting
 
-    /** Counts the entries; a stream that doesn't exist has none. Fails if there can't be an answer that is whole. */
+    /** Counts the entries; a stream that doesn't exist has none. Fails if a complete reply isn't possible. */
     Future<EntryRange> counted() {
         Promise<EntryRange> counted = Promise.promise();
         answer.on(rules.entries.scan(name, range), counted, scan -> count(scan, counted));
@@ -130,7 +130,7 @@ final class EntryRange {
         long bytes = Slice.jsonBytes(events);
         keepsAll &= kept.bytes == 0 || (kept.firstPages && pages.isEmpty()) || kept.bytes + bytes <= KEPT_BYTES_MAX;
         if (keepsAll) {
-            // Most answers have one page, which isn't worth a copy.
+            // Most replies have one page, which isn't worth a copy.
             List<Slice> page = kept.bytes == 0 ? events : Pinned.compact(events);
             long pinned = Pinned.bytes(page);
             ownBytes += pinned;
@@ -150,8 +150,8 @@ final class EntryRange {
     // ---- gaps
 
     /**
-     * The events of a page up to the gap that ends first, and those within that gap. A client that goes on behind the gap would miss them. They
-     * may fill many pages, as the other members of a spread stream do.
+     * Returns a page's events up to the end of the gap that ends first. That includes the events inside the gap, because a client that continues after the gap
+     * would miss them. They may fill many pages, as those of a spread stream's other members do.
      */
     private List<Slice> upToGap(ReadPage page) {
         for (Gap next : rules.passesGaps ? List.<Gap>of() : page.gaps()) {

@@ -15,8 +15,7 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The form in which Redis clients see an event: an id, and pairs of field names and values. This is the only place that knows how one
- * becomes the other.
+ * The form in which Redis clients see an event: an id, and pairs of field names and values. This is the only class that converts between the two.
  *
  * <pre>
  *   1764440000123-4   data {"order":17}   type application/json; left out   time 1764440000000; only if claimed
@@ -35,7 +34,7 @@ final class EventFields {
         return text.getBytes(StandardCharsets.US_ASCII);
     }
 
-    /** Names and values of an event's fields, in turn. */
+    /** Names and values of an event's fields, alternating. */
     static List<byte[]> of(Chunk chunk, int i) {
         if (chunk.generation().isAdopted()) {
             return Fields.fromJson(chunk.payload(i));
@@ -60,7 +59,10 @@ final class EventFields {
         return fields;
     }
 
-    /** Any JSON can be appended with the type of fields. It counts as fields only if these give exactly the same text. */
+    /**
+     * Returns a payload's fields only if they encode to exactly the same text; otherwise null. The check is needed because any JSON can be appended with the
+     * content type of fields.
+     */
     private static @Nullable List<byte[]> ownOrNull(byte[] payload) {
         try {
             List<byte[]> fields = Fields.fromJson(payload);
@@ -70,7 +72,7 @@ final class EventFields {
         }
     }
 
-    /** The event for the fields of an entry: names and values, in turn. */
+    /** The event for the fields of an entry: names and values, alternating. */
     static NewEvent event(List<byte[]> fields, @Nullable EventId id) {
         return new NewEvent(Fields.toJson(fields), ContentType.FIELDS, Event.NO_TIME, id);
     }

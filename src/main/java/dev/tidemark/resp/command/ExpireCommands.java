@@ -64,7 +64,7 @@ final class ExpireCommands {
         }
     }
 
-    /** {@code EXPIRE key time [NX | XX] [GT | LT]}. A time ahead is brought into the range of the setting. */
+    /** Parses {@code EXPIRE key time [NX | XX] [GT | LT]}. A positive time is clamped to the range of the setting. */
     private Expiry parse(Request request, long unitMs) {
         List<Expiry.Condition> conditions = conditions(request);
         long time = request.number(2);

@@ -11,13 +11,13 @@ import io.vertx.core.Future;
 import io.vertx.core.Promise;
 import java.util.List;
 
-/** Fails reads with {@code -GAP}. Many libraries repeat a failed read at once and for ever, so the error of a repeat comes after a pause. */
+/** Fails reads with {@code -GAP}. Many libraries repeat a failed read at once and for ever, so a repeated read gets its error after a pause. */
 final class GapErrors {
     private static final long PAUSE_MS = 250;
 
     private GapErrors() {}
 
-    /** The failure of a range that begins with a gap. It counts as reported only if the command ends with it. */
+    /** The failure of a range that begins with a gap. The gap counts as reported only if the command ends with this failure. */
     static final class AtGap extends RuntimeException {
         private static final long serialVersionUID = 1L;
 
@@ -57,7 +57,7 @@ final class GapErrors {
         return fail(ports, new ErrorReply("GAP " + at.text()), repeats);
     }
 
-    /** The same for a group that has stopped at a gap. The group warns by itself. */
+    /** Like {@link #ofRange}, for a group that has stopped at a gap. The group sets its own warning. */
     static Future<Void> ofGroup(Answer answer, CommandPorts ports, Throwable failure) {
         return failure instanceof Problem stop && stop.kind() == Problem.Kind.EXPIRED
                 ? fail(

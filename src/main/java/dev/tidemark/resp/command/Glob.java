@@ -1,8 +1,8 @@
 package dev.tidemark.resp.command;
 
 /**
- * A pattern for names, as Redis has it: {@code *}, {@code ?}, {@code [a-c]}, {@code [^a]}, and a backslash before a character that stands
- * for itself. Takes at most pattern times name steps.
+ * A pattern for names, as Redis has it: {@code *}, {@code ?}, {@code [a-c]}, {@code [^a]}, and a backslash before a character that stands for itself. The steps
+ * of a match are at most the pattern's length times the name's.
  */
 final class Glob {
     private final String pattern;
@@ -14,7 +14,7 @@ final class Glob {
     boolean matches(String name) {
         int p = 0;
         int n = 0;
-        // The last star, and the place of the name from which on something else than that star must match.
+        // For backtracking: the index of the last star, and the index in the name at which the rest of the pattern was last tried.
         int star = -1;
         int starName = 0;
         while (n < name.length()) {
@@ -40,7 +40,7 @@ final class Glob {
         return p == pattern.length();
     }
 
-    /** The place behind the part of the pattern at {@code p}, if that matches the character; otherwise -1. */
+    /** Matches the pattern's part at {@code p} against one character. Returns the index after that part; -1 if it doesn't match. */
     private int step(int p, char c) {
         char part = pattern.charAt(p);
         if (part == '?') {

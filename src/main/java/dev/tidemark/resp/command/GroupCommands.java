@@ -14,11 +14,11 @@ import dev.tidemark.resp.protocol.Request;
 import io.vertx.core.Future;
 import java.util.function.Function;
 
-/** The parts of {@code XGROUP}. */
+/** The subcommands of {@code XGROUP}. */
 final class GroupCommands {
     private static final int KEY = 2;
     private static final int GROUP = 3;
-    /** The id or the consumer. */
+    /** Index of the id or of the consumer. */
     private static final int ARGUMENT = 4;
 
     private static final int CREATE_WORDS_MAX = 8;
@@ -38,7 +38,9 @@ final class GroupCommands {
                 + " use the MKSTREAM option to create an empty stream automatically.");
     }
 
-    /** Checks the options behind the id. {@code ENTRIESREAD} has no effect, because ordinals tell that. True for {@code MKSTREAM}. */
+    /**
+     * Checks the options after the id, and returns true for {@code MKSTREAM}. {@code ENTRIESREAD} has no effect, because that number follows from the ordinals.
+     */
     private static boolean makesStream(Request request, boolean creates) {
         boolean makesStream = false;
         for (int i = ARGUMENT + 1; i < request.count(); i++) {

@@ -15,20 +15,20 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One key of an {@code XREADGROUP}: its calls to the group, and the entries that they gave. Owned by the connection's event loop.
+ * One key of an {@code XREADGROUP}: its calls to the group, and the entries that they returned. Owned by the connection's event loop.
  *
- * <p>All takes of a key have the same ticket. So a take whose answer was lost is withdrawn by the next one.
+ * <p>All takes of a key have the same ticket. So a take whose response was lost is withdrawn by the next one.
  */
 final class GroupKey {
     final NamedGroup group;
 
-    /** False if the key had nothing at the last look, and nothing has come since. */
+    /** False if the key had nothing at the last poll, and nothing has come since. */
     boolean isDue = true;
 
     private final byte[] name;
     private final Groups groups;
     private final Reader reader;
-    /** The place in the consumer's pending entries behind which it reads; null for new entries. */
+    /** The position after which the consumer's pending entries are read; null to read new entries. */
     private final @Nullable Position after;
 
     /** Null unless the read claims idle entries before it takes new ones. */
@@ -39,19 +39,19 @@ final class GroupKey {
 
     /** The group as the calls so far have named it; null before the first. */
     private @Nullable GroupId id;
-    /** True if a take may have given events that the client hasn't got. */
+    /** True if a take may have assigned events that the client hasn't received. */
     private boolean mayHold;
 
     private boolean isWatching;
     private boolean isLeft;
 
-    /** The entries for the answer; null if the key isn't in it. */
+    /** The entries for the reply; null if the key isn't in the reply. */
     private @Nullable List<Slice> events;
 
     private List<Position> gone = List.of();
 
     /**
-     * The consumer, and its wishes for all keys.
+     * The consumer, and its options for all keys.
      *
      * @param max most entries of each key
      * @param claimMs see {@link ReadOptions#claimMs}
@@ -93,7 +93,7 @@ final class GroupKey {
 
     // ---- calls
 
-    /** Gets entries. Gives true if there were none, and the next look may find some at once. */
+    /** Fetches entries. The result is true if there were none, but the next poll may find some at once. */
     Future<Boolean> look(long bytesMax, long waitMs) {
         if (idle != null) {
             return claimAndTake(idle, bytesMax, waitMs);
@@ -169,7 +169,7 @@ final class GroupKey {
                 });
     }
 
-    /** Waits without taking anything. Gives true if there may be something to take. */
+    /** Waits without taking anything. The result is true if there may be something to take. */
     Future<Boolean> watch(long waitMs) {
         isWatching = true;
         return group.call(named -> {
@@ -207,7 +207,7 @@ final class GroupKey {
         }
     }
 
-    // ---- the answer
+    // ---- the reply
 
     /** Adds the key and its entries. A pending entry whose event is gone has no fields. */
     void addTo(LongReply reply) {

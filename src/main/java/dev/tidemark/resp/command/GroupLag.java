@@ -18,20 +18,20 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The {@code entries-read} and {@code lag} of a group. Autoscalers take nil for "no work". So where the stream's numbering doesn't tell,
- * the first entries that wait are counted, and the rest is estimated. Both are null only if the stream can't be read.
+ * The {@code entries-read} and {@code lag} of a group. Autoscalers treat nil as "no work". So if the lag doesn't follow from the stream's ordinals, the first
+ * waiting entries are counted, and the rest is estimated. Both values are null only if the stream can't be read.
  */
 record GroupLag(@Nullable Long read, @Nullable Long lag) {
     private static final long GROUP_BYTES = 512;
     private static final int SAMPLE_EVENTS = 1_000;
     private static final long SAMPLE_BYTES = 256 << 10;
 
-    /** The lag with entries below the position that were never delivered. */
+    /** Adds entries below the position that were never delivered to the lag. */
     GroupLag plus(long waiting) {
         return new GroupLag(read == null ? null : Math.max(0, read - waiting), lag == null ? null : lag + waiting);
     }
 
-    /** Gives the lags of some groups in their order. Only one sample is on the heap at a time. */
+    /** Computes the lags of some groups in their order. Only one sample is on the heap at a time. */
     static Future<List<GroupLag>> ofAll(Answer answer, Entries entries, List<GroupInfo> groups) {
         Promise<List<GroupLag>> done = Promise.promise();
         answer.keeps(GROUP_BYTES * groups.size());
@@ -56,14 +56,14 @@ record GroupLag(@Nullable Long read, @Nullable Long lag) {
         });
     }
 
-    /** Groups at one place share a sample. */
+    /** True if two groups are at the same position, and so can share a sample. */
     private static boolean standsAlike(GroupInfo one, GroupInfo other) {
         return one.position().equals(other.position())
                 && one.tally().passed() == other.tally().passed()
                 && Objects.equals(one.behind(), other.behind());
     }
 
-    /** Never fails. */
+    /** Computes one group's lag. Never fails. */
     static Future<GroupLag> of(Entries entries, GroupInfo group) {
         GroupLag told = new GroupLag(group.read(), group.behind());
         if (group.behind() != null) {
@@ -84,7 +84,7 @@ record GroupLag(@Nullable Long read, @Nullable Long lag) {
                 .otherwise(group.behindMs() > 0 ? new GroupLag(group.tally().passed(), 1L) : told);
     }
 
-    /** The group may have passed some of the deleted entries without storing its place. So a short lag is counted. */
+    /** Subtracts deleted entries from the lag. The group may have passed some of them without storing its position, so a short lag is counted exactly. */
     private static Future<GroupLag> withoutDeleted(Entries entries, GroupInfo group, long behind) {
         Future<Long> lag = behind == 0
                 ? Future.succeededFuture(0L)
@@ -100,14 +100,14 @@ record GroupLag(@Nullable Long read, @Nullable Long lag) {
         return lag.map(counted -> new GroupLag(group.read(), counted));
     }
 
-    /** The first entries that wait. */
+    /** A sample of the first entries after a group's position. */
     private static final class Sample {
         private int events;
         private long bytes;
         private long firstMs = Long.MAX_VALUE;
         private long lastMs;
 
-        /** Gives true if no more entries wait. */
+        /** Reads the sample. The result is true if it has all waiting entries. */
         Future<Boolean> take(Entries entries, GroupInfo group) {
             return entries.scan(
                             group.id().stream(),
@@ -133,7 +133,7 @@ record GroupLag(@Nullable Long read, @Nullable Long lag) {
             });
         }
 
-        /** Assumes that entries went on coming at the sample's rate, but counts no more than the group hasn't passed. */
+        /** Estimates the lag. Assumes that entries kept coming at the sample's rate, but counts no more than the group hasn't passed. */
         long estimate(Seam seam, long passed) {
             double rate = events / (lastMs - firstMs + 1.0);
             long byRate = Math.round(rate * (seam.tail().ms() - firstMs + 1));

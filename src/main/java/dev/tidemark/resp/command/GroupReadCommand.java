@@ -19,18 +19,18 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * {@code XREADGROUP GROUP group consumer [COUNT n] [BLOCK ms] [CLAIM ms] [NOACK] STREAMS key … id …}: takes entries for {@code >}, and gives the
- * consumer's pending ones for an id.
+ * {@code XREADGROUP GROUP group consumer [COUNT n] [BLOCK ms] [CLAIM ms] [NOACK] STREAMS key … id …}: takes entries for {@code >}, and returns the consumer's
+ * pending ones for an id.
  *
- * <p>A read with one key waits in its take, and so has its turn among the group's consumers. A read with several keys watches them all, and
- * then takes. A passing fault is no error for a read with BLOCK, because some libraries end for good at the first error.
+ * <p>A read with one key waits in its take, and so queues with the group's other consumers. A read with several keys watches them all, and then takes. A
+ * transient fault isn't an error for a read with BLOCK, because some libraries end for good at the first error.
  */
 final class GroupReadCommand {
     /** Most entries of each stream without COUNT. A group may be years behind. */
     private static final int COUNT_DEFAULT = 1_000;
-    /** Pause after a passing fault. */
+    /** Pause after a transient fault. */
     private static final long AWAY_MS = 100;
-    /** Time by which a call may outlast BLOCK. In a cluster it waits much longer for a shard that has no owner. */
+    /** Time by which a call may outlast BLOCK. In a cluster, a call would wait much longer for a shard that has no owner. */
     private static final long LATE_MS = 1_000;
 
     private final Answer answer;
@@ -42,14 +42,14 @@ final class GroupReadCommand {
     private final List<GroupKey> keys = new ArrayList<>();
     private final Promise<Void> done = Promise.promise();
 
-    /** True while the keys are looked at, or the next look is due. */
+    /** True while the keys are polled, or the next poll is due. */
     private boolean isLooking = true;
-    /** True if the last look has met a passing fault. */
+    /** True if the last poll has met a transient fault. */
     private boolean isAway;
 
     private long keptBytes;
     private boolean isOver;
-    /** Ends the count among the blocked clients; null until the read waits. */
+    /** Removes this read from the count of blocked clients; null until the read waits. */
     private @Nullable Runnable unblock;
 
     private @Nullable Runnable cancelTimeout;
@@ -143,7 +143,7 @@ final class GroupReadCommand {
         look(0, bytesMax);
     }
 
-    /** Looks at one key after the other, as long as the answer has room. */
+    /** Polls one key after the other, as long as the reply has room. */
     private void look(int from, long bytesLeft) {
         for (int i = from; i < keys.size() && bytesLeft > 0; i++) {
             GroupKey key = keys.get(i);
@@ -168,7 +168,7 @@ final class GroupReadCommand {
         }
         keptBytes += key.keptBytes();
         answer.keeps(keptBytes);
-        // A read of pending entries must name all its keys: a client takes a missing one for empty.
+        // A read of pending entries must list all its keys, because a client treats a missing key as empty.
         return key.readsPending() || answer.memory().hasSpare();
     }
 
@@ -180,7 +180,7 @@ final class GroupReadCommand {
         }
     }
 
-    /** Notes the result of a look or a watch. False if that has ended the read. */
+    /** Records the result of a poll. Returns false if a failure has ended the read. */
     private boolean goesOn(GroupKey key, AsyncResult<Boolean> more) {
         if (more.succeeded()) {
             key.isDue |= more.result();
@@ -188,7 +188,7 @@ final class GroupReadCommand {
             key.isDue = true;
             isAway = true;
         } else if (!hasEntries()) {
-            // With entries of other keys, the next read meets the failure.
+            // Fail only if no other key has entries. Otherwise the next read gets the failure.
             done.fail(error(key, more.cause()));
             return false;
         }
@@ -259,7 +259,7 @@ final class GroupReadCommand {
         for (GroupKey key : keys) {
             if (!key.isWatching()) {
                 when(key.watch(waitMs()), watched -> {
-                    // Only a look decides about a failure.
+                    // A failed watch only triggers a poll, which decides if the failure ends the read.
                     key.isDue |= watched.failed() || watched.result();
                     if (!isLooking) {
                         isLooking = true;
@@ -270,7 +270,7 @@ final class GroupReadCommand {
         }
     }
 
-    /** Events without acknowledgements can't be withdrawn, so such a read waits for its call. */
+    /** Replies once BLOCK is over. A read with NOACK waits for its running call instead, because its events can't be withdrawn. */
     private void timeOut() {
         if (!isOver && !(options.noAck() && isLooking)) {
             reply();

@@ -185,7 +185,10 @@ final class GroupViews {
         answer.on(written, done, one -> answer.later(done, () -> full(answer, rest, count, done)));
     }
 
-    /** Repeats a call that has found no memory, because a reply that has begun can't be refused. The call itself waits. */
+    /**
+     * Retries a call that was refused for lack of memory, because a reply that has begun can't be refused. No pause is needed, because the call itself waits
+     * for memory.
+     */
     private static <T> Future<T> patiently(Answer answer, Supplier<Future<T>> call) {
         return call.get().recover(failure -> {
             if (!(failure instanceof Problem problem) || problem.kind() != Problem.Kind.OVERLOADED) {

@@ -30,7 +30,10 @@ record Idempotence(List<byte[]> words) {
         return new Idempotence(words);
     }
 
-    /** The key is a hash, because the words may be binary and long. Without an id, the fields count, in any order. */
+    /**
+     * Builds the idempotency key. It is a hash, because the words may be binary and long. Without an id, the entry's fields are hashed, regardless of their
+     * order.
+     */
     String key(List<byte[]> fields) {
         return "idmp:" + BodyHash.of(pair(words.get(0), words.size() > 1 ? words.get(1) : content(fields)));
     }

@@ -21,9 +21,9 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 
-/** The option {@code CLAIM} of {@code XREADGROUP}, for one key: claims idle entries, and knows the past of each entry of the reply. */
+/** The option {@code CLAIM} of {@code XREADGROUP}, for one key: claims idle entries, and keeps the idle time and delivery count of each entry of the reply. */
 final class IdleEntries {
-    /** Number of idle entries among which those are chosen that have waited longest. */
+    /** Least number of idle entries that are listed, to choose the longest-waiting ones from. */
     private static final int CHOICE_MIN = 1_000;
 
     private static final long LOOK_MS_MIN = 100;
@@ -48,7 +48,7 @@ final class IdleEntries {
         return Math.min(wantedMs, Math.max(LOOK_MS_MIN, Math.min(reader.claimMs() / 4, LOOK_MS_MAX)));
     }
 
-    /** The claim checks the idle time again, so only one of two readers gets an entry. */
+    /** Claims the entries that have been idle longest. The claim checks the idle time again, so only one of two readers gets an entry. */
     Future<List<Slice>> claim(GroupId group, long bytesMax) {
         pasts.clear();
         PendingQuery idle = new PendingQuery(
@@ -81,7 +81,7 @@ final class IdleEntries {
         });
     }
 
-    /** Notes the entries of the take that follows the claim. */
+    /** Records the entries of the take that follows the claim. */
     void add(Taken taken) {
         Iterator<Integer> deliveries = taken.deliveries().iterator();
         for (Slice slice : taken.events()) {

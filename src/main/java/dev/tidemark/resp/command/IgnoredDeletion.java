@@ -47,7 +47,7 @@ final class IgnoredDeletion {
         });
     }
 
-    /** Workers delete their finished jobs, and often have no right to write. */
+    /** Accepts either right, because workers delete their finished jobs, and often have no right to write. */
     private static void mustWriteOrConsume(Client client, StreamName name) {
         try {
             client.must(Right.CONSUME, name);

@@ -15,13 +15,13 @@ import java.util.function.Predicate;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
-/** The commands with which clients look around: a stream is a key of type stream. */
+/** The commands that list and inspect keys. Each stream is a key of type stream. */
 final class KeyCommands {
-    /** Version of Redis whose answers are given here. */
+    /** The version of Redis whose replies this port imitates. */
     static final String REDIS_VERSION = "7.0.15";
 
     private static final int SCAN_COUNT = 10;
-    /** Most streams that one SCAN looks at, whatever the client asks for. */
+    /** Most streams that one SCAN examines, whatever the client asks for. */
     private static final int SCAN_COUNT_MAX = 1_000;
 
     private static final int KEYS_AT_ONCE = 64;
@@ -42,7 +42,7 @@ final class KeyCommands {
         return done.future();
     }
 
-    /** Asks for some keys at a time: a client may name thousands. */
+    /** Checks a batch of keys at a time, because a client may name thousands. */
     private void countExisting(Answer answer, int from, long before, Promise<Void> done) {
         int to = Math.min(answer.request.count(), from + KEYS_AT_ONCE);
         List<Future<Boolean>> asked = IntStream.range(from, to)
@@ -64,7 +64,7 @@ final class KeyCommands {
         return expiry(answer, unitMs, 0);
     }
 
-    /** {@code EXPIRETIME} and {@code PEXPIRETIME}: the same as a Unix time. */
+    /** {@code EXPIRETIME} and {@code PEXPIRETIME}: like {@link #timeToLive}, but as a Unix time. */
     Future<Void> expireTime(Answer answer, long unitMs) {
         return expiry(answer, unitMs, ports.clock().wallMs());
     }
@@ -158,13 +158,13 @@ final class KeyCommands {
 
     // ---- INFO
 
-    /** {@code INFO [section …]}: what clients and browsers of Redis look for. */
+    /** {@code INFO [section …]}: the fields that Redis clients and browsing tools read. */
     Future<Void> info(Answer answer) {
         List<String> wanted = IntStream.range(1, answer.request.count())
                 .mapToObj(answer.request::name)
                 .toList();
         boolean all = wanted.isEmpty() || wanted.stream().anyMatch(List.of("all", "default", "everything")::contains);
-        // Clients ask for INFO when they connect. So a shard that is away costs only the section that counts the keys.
+        // Clients ask for INFO when they connect. So an unreachable shard costs only the section that counts the keys.
         Future<Long> keys =
                 all || wanted.contains("keyspace") ? count(answer).otherwise(-1L) : Future.succeededFuture(-1L);
         return answer.with(keys, count -> info(answer, name -> all || wanted.contains(name), count));

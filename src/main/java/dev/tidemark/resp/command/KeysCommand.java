@@ -6,7 +6,7 @@ import io.vertx.core.Promise;
 import java.util.ArrayList;
 import java.util.List;
 
-/** {@code KEYS pattern}: the names of all streams that match and that the client may read. Takes a page in each turn of the event loop. */
+/** {@code KEYS pattern}: the names of all streams that match and that the client may read. Reads one page in each task of the event loop. */
 final class KeysCommand {
     private static final int STREAMS_A_TURN = 256;
     /** Heap for a name in the list, besides its characters. */

@@ -6,14 +6,14 @@ import dev.tidemark.read.StreamNames;
 import io.vertx.core.Future;
 import java.util.NavigableSet;
 
-/** The things that commands know of streams besides their events. A future fails with "not found" if there is no such stream. */
+/** The look-ups of streams that commands need besides reads of events. A future fails with "not found" if there is no such stream. */
 public interface Keyspace {
     StreamNames names();
 
     /** Chooses the number above which the cursors of SCAN begin. */
     long cursorBase();
 
-    /** The position that {@code $} stands for: behind the newest event whose place is final. */
+    /** The position that {@code $} stands for: after the newest final event. */
     Future<Position> end(StreamName name);
 
     /** Number of the events that were ever appended. */
@@ -30,7 +30,7 @@ public interface Keyspace {
      *
      * @param advanced called whenever the stream may have more final events
      * @param ended called if there is no such stream, or if it can't be followed any more
-     * @return ends the calls
+     * @return an action that ends the calls
      */
     Runnable follow(StreamName name, Runnable advanced, Runnable ended);
 }

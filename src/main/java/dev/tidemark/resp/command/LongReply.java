@@ -14,7 +14,7 @@ import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 import java.util.function.IntConsumer;
 
-/** A reply that may be large, and whose content is at hand. It is sent piece by piece, as fast as the client takes it. */
+/** A reply that may be large, and whose content is already in memory. It is sent piece by piece, as fast as the client reads. */
 final class LongReply {
     private final Answer answer;
     private final List<Part> parts = new ArrayList<>();
@@ -37,7 +37,7 @@ final class LongReply {
         this.answer = answer;
     }
 
-    /** Adds something small. */
+    /** Adds a small part, which is written in one step. */
     @CanIgnoreReturnValue
     LongReply add(Consumer<ReplyWriter> write) {
         parts.add(new Part(1, only -> write.accept(answer.out)));
@@ -73,13 +73,13 @@ final class LongReply {
         return this;
     }
 
-    /** Fails if the reply is large, and there is no room for it. */
+    /** Writes the reply. Fails if the reply is large, and there is no room for it. */
     Future<Void> write() {
         answer.admit(bytes + Slice.jsonBytes(kept));
         return writeAdmitted();
     }
 
-    /** For entries that were admitted while they could still be given back. */
+    /** Writes the reply without checking for room, because its entries were admitted while they could still be withdrawn. */
     Future<Void> writeAdmitted() {
         Promise<Void> done = Promise.promise();
         answer.keeps(bytes + Pinned.bytes(kept));

@@ -29,7 +29,7 @@ final class MissingCommands {
 
     /**
      * @param command in lower case
-     * @param writes true if the port takes writes
+     * @param writes true if the port accepts writes
      */
     static String advice(String command, boolean writes) {
         if (WRITES.contains(command)) {
@@ -69,7 +69,10 @@ final class MissingCommands {
         return "each key of Tidemark is a stream, read with XRANGE or XREAD; COMMAND DOCS lists all commands";
     }
 
-    /** Refuses a script without the words "unknown command". Redisson takes these for the lack of one form, and tries another without end. */
+    /**
+     * Refuses a script without the words "unknown command". After those words, Redisson assumes that only one form of the command is missing, and tries another
+     * one forever.
+     */
     static void refuseScript(String command) {
         if (SCRIPTS.contains(command)) {
             throw ErrorReply.error("Tidemark runs no scripts; keep a Redis for them, on a second connection");

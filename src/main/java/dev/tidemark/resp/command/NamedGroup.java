@@ -18,7 +18,7 @@ import java.util.function.Function;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
-/** A group as a command names it. The words may be no names at all, or those of a stream that the client may not know of. */
+/** A group as a command names it. The words may be invalid as names, or may name a stream that the client may not know of. */
 final class NamedGroup {
     private final Answer answer;
     private final Groups groups;
@@ -35,12 +35,12 @@ final class NamedGroup {
         this.right = right;
     }
 
-    /** The group whose name follows the key at a place of the request. */
+    /** Creates the group whose key is at this index of the request, followed by the group's name. */
     static NamedGroup at(int word, Answer answer, Groups groups, Right right) {
         return new NamedGroup(answer, groups, answer.request.word(word), answer.request.word(word + 1), right);
     }
 
-    /** Runs a call if the client has the right. Fails as {@link Groups} does, also for names that nothing can have. */
+    /** Runs a call if the client has the right. Fails as {@link Groups} does, also for invalid names. */
     <T> Future<T> call(Function<GroupId, Future<T>> call) {
         try {
             StreamName stream = permitted();
@@ -78,10 +78,7 @@ final class NamedGroup {
         return call(id -> groups.pending(id, new PendingQuery(false, Position.ZERO, Position.ZERO, null, 0, 0)));
     }
 
-    /**
-     * Runs a call that parses arguments first. Redis looks for the group before that, so a group that is absent goes before a wrong
-     * argument.
-     */
+    /** Runs a call that parses arguments first. Redis looks up the group before that, so a missing group is reported before a wrong argument. */
     <T> Future<T> parseAndCall(Function<GroupId, Future<T>> call) {
         return call(id -> {
             try {
@@ -100,7 +97,7 @@ final class NamedGroup {
                 && problem.fields().containsKey("group");
     }
 
-    /** Gives one error for a stream that is absent, and another one for a group. */
+    /** Fails with one error for a missing stream, and with another for a missing group. */
     <T> Future<T> orElse(Supplier<ErrorReply> noStream, Future<T> called) {
         return called.recover(failure -> Future.failedFuture(
                 lacksGroup(failure)
@@ -109,7 +106,7 @@ final class NamedGroup {
                         : Problem.isNotFound(failure) ? noStream.get() : failure));
     }
 
-    /** Gives the same error for a stream or a group that is absent. */
+    /** Fails with the same error for a missing stream or group. */
     <T> Future<T> orNoGroup(Future<T> called) {
         return called.recover(failure -> Future.failedFuture(Problem.isNotFound(failure) ? noGroup("") : failure));
     }
@@ -119,7 +116,7 @@ final class NamedGroup {
                 "NOGROUP No such key '" + text(key) + "' or consumer group '" + text(group) + "'" + ending);
     }
 
-    /** No name is as long as this cuts. */
+    /** Returns a word's text for an error, cut to a bounded length. */
     private static String text(byte[] word) {
         return new String(word, 0, Math.min(word.length, 2 * GroupLimits.NAME_BYTES_MAX), StandardCharsets.UTF_8);
     }

@@ -9,7 +9,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.atomic.LongAdder;
 
-/** Shows the operator where Redis clients don't get what they expect. One for the process; any thread. */
+/** Counts and warns of cases in which Redis clients don't get what they expect. One for the process; thread-safe. */
 public final class PortNotices {
     /** Time for which a refusal is remembered, and a warning lasts. */
     private static final long KEPT_MS = 60_000;
@@ -60,7 +60,7 @@ public final class PortNotices {
                 KEPT_MS);
     }
 
-    /** Only logs, because the server has no fault. */
+    /** Warns that a trim has left a group's entries. This is only logged, and stays out of the health check, because the server has no fault. */
     void notEmptied(GroupId group) {
         trims.warn(
                 group,

@@ -15,13 +15,13 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * {@code XREAD [COUNT n] [BLOCK ms] STREAMS key … id …}: the entries of some streams behind the ids that the client has. With BLOCK, a read
- * without entries waits until one of the streams has some. A passing fault is no error then, because some libraries end for good at the first one.
+ * {@code XREAD [COUNT n] [BLOCK ms] STREAMS key … id …}: the entries of some streams after the ids that the client has. With BLOCK, a read without entries
+ * waits until one of the streams has some. A transient fault isn't an error then, because some libraries end for good at the first one.
  */
 final class ReadCommand {
     /** Most entries of each stream that a read without COUNT gets after it has waited, as in Redis. */
     private static final long WAITED_ENTRIES_MAX = 1_000;
-    /** Number of streams that a read takes in one turn of the event loop. */
+    /** Number of streams that a read handles in one task of the event loop. */
     private static final int STREAMS_A_TURN = 16;
 
     private final Answer answer;
@@ -36,12 +36,12 @@ final class ReadCommand {
     private long blockMs = -1;
 
     private boolean isWaiting;
-    /** True while the streams are looked at. */
+    /** True while the streams are being polled. */
     private boolean isLooking;
-    /** True if there may be more than the look under way has seen. */
+    /** True if there may be more entries than the running poll has seen. */
     private boolean isWoken;
 
-    /** True if the last look has met a passing fault. */
+    /** True if the last poll has met a transient fault. */
     private boolean isAway;
 
     private @Nullable Runnable unblock;
@@ -54,10 +54,10 @@ final class ReadCommand {
         /** True for {@code +}: only the last entry. */
         private final boolean wantsLast;
 
-        /** The place of the client; null for {@code $} until the end of the stream is known. */
+        /** The client's position; null for {@code $} until the end of the stream is known. */
         private @Nullable Position after;
 
-        /** False if the stream had nothing at the last look, and hasn't advanced since. */
+        /** False if the stream had nothing at the last poll, and hasn't advanced since. */
         private boolean isDue = true;
 
         private @Nullable Runnable unfollow;
@@ -123,7 +123,7 @@ final class ReadCommand {
         look(0, new EntryRange.Kept(), new ArrayList<>(), new ArrayList<>());
     }
 
-    /** Counts the entries of one stream after the other, and goes on with those that have some. */
+    /** Counts the entries of one stream after the other, and continues with those that have some. */
     private void look(int from, EntryRange.Kept kept, List<Key> found, List<EntryRange> entries) {
         for (int i = from; i < keys.size(); i++) {
             Key key = keys.get(i);
@@ -168,7 +168,7 @@ final class ReadCommand {
         }
     }
 
-    /** Goes on with the next stream, now and then in a new turn: a client may name thousands. */
+    /** Continues with the next stream, and sometimes yields the event loop, because a client may name thousands. */
     private void next(int index, Runnable step) {
         if (index % STREAMS_A_TURN == 0) {
             answer.later(done, step);
@@ -177,7 +177,7 @@ final class ReadCommand {
         }
     }
 
-    /** Finds the place that {@code $} stands for. The next look reads from there. */
+    /** Finds the position that {@code $} stands for. The next poll reads from there. */
     private Future<Boolean> findEnd(Key key, StreamName name) {
         return answer.with(CommandPorts.orIfAbsent(ports.keyspace().end(name), Position.ZERO), end -> {
                     key.after = end;
@@ -187,7 +187,7 @@ final class ReadCommand {
                 .map(true);
     }
 
-    /** A read with BLOCK outlasts a stream that is away for a while, as during a take-over. The step then gives false. */
+    /** Lets a read with BLOCK outlast a stream that is unreachable for a while, as during a take-over. The step's result is then false. */
     private Future<Boolean> outlasting(Key key, Future<Boolean> step) {
         return step.recover(failure -> {
             if (blockMs < 0
@@ -242,7 +242,7 @@ final class ReadCommand {
             }
         }
         if (followAll() || isWoken) {
-            // Something may have come before the stream was followed.
+            // Events may have come before the stream was followed.
             answer.later(done, this::look);
             return;
         }

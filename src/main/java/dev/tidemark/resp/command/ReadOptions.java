@@ -10,13 +10,13 @@ import java.util.Locale;
  *
  * @param count most entries of each stream; 0 if the client names no number
  * @param blockMs longest wait; 0 for ever, negative for none
- * @param groupAt place of the group's name among the words, which the consumer's name follows; 0 for {@code XREAD}
+ * @param groupAt index of the group's name among the words, which the consumer's name follows; 0 for {@code XREAD}
  * @param claimMs idle time from which pending entries are claimed; negative without {@code CLAIM}
  * @param ids one for each key, not yet checked
  */
 record ReadOptions(
         long count, long blockMs, int groupAt, boolean noAck, long claimMs, List<byte[]> keys, List<byte[]> ids) {
-    /** Longest wait. A timer can't take every number that a client may send. */
+    /** Longest wait. A timer can't accept every number that a client may send. */
     private static final long BLOCK_MS_MAX = 365L * 24 * 3_600_000;
 
     static ReadOptions parse(Request request, boolean ofGroup) {

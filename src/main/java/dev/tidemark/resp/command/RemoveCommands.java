@@ -29,7 +29,7 @@ final class RemoveCommands {
                 : answer.then(groups.list(name).otherwise(List.of()), all -> warnOfWorkLeft(answer, ports, all));
     }
 
-    /** The client means to empty a queue. */
+    /** Warns of groups that still have work, because the client meant to empty a queue. */
     private static Future<Void> warnOfWorkLeft(Answer answer, CommandPorts ports, List<GroupInfo> groups) {
         return answer.with(GroupLag.ofAll(answer, ports.entries(), groups), lags -> {
             for (int i = 0; i < groups.size(); i++) {

@@ -5,11 +5,11 @@ import java.util.LinkedHashMap;
 import java.util.Map;
 
 /**
- * The places of clients that list streams. A cursor of SCAN is a number, but the place is a stream's name, so the names are remembered for
- * a while. All edges share them, because a client may go on with another connection. Any thread.
+ * The positions of clients that list streams. A cursor of SCAN is a number, but the position is a stream's name, so the names are remembered for a while. All
+ * edges share them, because a client may continue on another connection. Thread-safe.
  */
 public final class ScanCursors {
-    /** Number of places that are remembered. The oldest ones go first. */
+    /** Most positions that are remembered. The oldest ones are dropped first. */
     private static final int PLACES_MAX = 10_000;
 
     private final Map<Long, String> places = new LinkedHashMap<>();
@@ -20,7 +20,7 @@ public final class ScanCursors {
         last = base;
     }
 
-    /** A cursor for going on after a name. */
+    /** Returns a new cursor that continues after a name. */
     synchronized long after(String name) {
         last++;
         places.put(last, name);
@@ -30,7 +30,7 @@ public final class ScanCursors {
         return last;
     }
 
-    /** The name after which a cursor goes on; empty for the beginning. */
+    /** Returns the name after which a cursor continues; empty for the beginning. */
     synchronized String place(long cursor) {
         String name = cursor == 0 ? "" : places.get(cursor);
         if (name == null) {

@@ -33,7 +33,7 @@ final class ScanWithoutBlanks implements Reads.Scan {
         return ReservedType.isErased(slice.chunk().type(index));
     }
 
-    /** Pages double within a run of blanks, so that a small COUNT doesn't take a read for each. */
+    /** Reads the next page. The page size doubles within a run of blanks, so that a small COUNT doesn't need a read for each blank. */
     @Override
     public Future<ReadPage> next(int eventsMax, long bytesMax) {
         return all.next((int) Math.min(eventsMax, Math.max(wanted, blanks)), bytesMax)

@@ -72,7 +72,7 @@ final class StreamCommands {
 
     // ---- XINFO
 
-    /** Runs a part of XINFO if its key exists. */
+    /** Runs a subcommand of XINFO if its key exists. */
     private Future<Void> ofExisting(Answer answer, Function<StreamName, Future<Void>> part) {
         Promise<Void> done = Promise.promise();
         answer.on(ports.exists(answer, 2), done, exists -> {
@@ -161,13 +161,13 @@ final class StreamCommands {
         return count == 0 ? Long.MAX_VALUE : count;
     }
 
-    /** The first or last entries. Gaps are passed, because the answer is about what is there. */
+    /** Returns the range of the first or last entries. Gaps are passed, because the reply describes only the existing entries. */
     private EntryRange entries(Answer answer, EntryRange.Kept kept, StreamName name, long count, boolean reverse) {
         PositionRange range = new PositionRange(Position.ZERO, Position.MAX, count, reverse);
         return new EntryRange(answer, ports.passingGaps(), kept, name, range);
     }
 
-    /** Writes the fields before the entries. Of the tree in Redis's memory, there is an estimate. */
+    /** Writes the fields before the entries. The sizes of Redis's radix tree are estimates. */
     private static void figures(
             ReplyWriter out,
             long added,

@@ -10,12 +10,12 @@ import java.util.Set;
 import java.util.concurrent.atomic.AtomicBoolean;
 import org.jspecify.annotations.Nullable;
 
-/** Wakes the reads of one event loop that wait for new events. All reads that wait for one stream share one registration with it. */
+/** Wakes the reads of one event loop that wait for new events. All reads that wait for one stream share one registration with that stream. */
 public final class TailWatch {
-    /** Interval at which a stream is looked for that doesn't exist, or can't be followed. */
+    /** Interval of polls for a stream that doesn't exist, or can't be followed. */
     static final long ABSENT_MS = 250;
 
-    /** Longest time for which a stream is followed without a read. Clients come back at once, and in a cluster a start costs calls. */
+    /** Time for which a stream stays followed after its last read. Clients usually read again at once, and in a cluster a new start costs calls. */
     private static final long LINGER_MS = 1_000;
 
     private final Keyspace keyspace;
@@ -28,7 +28,7 @@ public final class TailWatch {
         this.loop = loop;
     }
 
-    /** A registration. Each one is different, even if a read names a stream twice. */
+    /** The registration of one read. Registrations are compared by identity, because a read may name a stream twice. */
     private static final class Waiting {
         private final Runnable wake;
 
@@ -114,7 +114,7 @@ public final class TailWatch {
     /**
      * Calls {@code wake} whenever a stream of that name may have more events, also one that doesn't exist yet.
      *
-     * @return ends the calls
+     * @return an action that ends the calls
      */
     Runnable follow(StreamName name, Runnable wake) {
         Watched watched = streams.computeIfAbsent(name, Watched::new);

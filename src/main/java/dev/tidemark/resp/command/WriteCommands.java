@@ -30,7 +30,7 @@ final class WriteCommands {
             "pexpire",
             "persist");
 
-    /** Those of them that a transaction may have. */
+    /** The commands of {@link #CHANGES} that a transaction may have. */
     private static final Set<String> QUEUED =
             Set.of("xadd", "xtrim", "xdel", "xreadgroup", "xack", "expire", "pexpire", "persist");
 

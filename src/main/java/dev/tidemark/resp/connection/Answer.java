@@ -17,8 +17,8 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The answer to one request, or to all of a {@link Pipeline}. A small one is written to {@link #out} and sent when the command has ended. A large one is sent piece by piece,
- * as fast as the client takes it. All steps run on the connection's event loop, and none after the client has left.
+ * The reply to one request, or to all requests of a {@link Pipeline}. A small reply is written to {@link #out}, and sent when the command has ended. A large
+ * one is sent piece by piece, as fast as the client reads. All steps run on the connection's event loop, and none after the client has disconnected.
  */
 public final class Answer {
     public final Client client;
@@ -28,21 +28,21 @@ public final class Answer {
     public final List<Request> requests;
     public final ReplyWriter out;
 
-    /** Called if the client leaves before the answer has ended. */
+    /** Called if the client leaves before the reply has ended. */
     @Nullable
     public Runnable whenGone;
     /** True if the client waits for an event, maybe for ever. */
     public boolean isBlocked;
-    /** True if the connection closes with this answer. */
+    /** True if the connection closes after this reply. */
     public boolean isLast;
 
     final int requestBytes;
     private final RespConnection connection;
-    /** The answer to {@code EXEC} of which this one is a part; null if it stands alone. */
+    /** The reply to {@code EXEC} of which this one is a part; null if it stands alone. */
     private final @Nullable Answer outer;
 
     private boolean begun;
-    /** The transaction that this answer carries out; null unless the request is {@code EXEC}. */
+    /** The transaction that this reply carries out; null unless the request is {@code EXEC}. */
     private @Nullable Transaction transaction;
 
     Answer(RespConnection connection, Client client, Pipeline pipeline, @Nullable Answer outer) {
@@ -55,7 +55,7 @@ public final class Answer {
         out = new ReplyWriter(client.protocol);
     }
 
-    /** True if a part of the answer was sent, so that a failure can't be told any more. */
+    /** True if a part of the reply was sent, so that a failure can't be reported any more. */
     boolean hasBegun() {
         return begun;
     }
@@ -65,13 +65,13 @@ public final class Answer {
         return outer == null;
     }
 
-    /** Notes that the client waits for an event from now on. */
+    /** Records that the client waits for an event from now on. */
     public void block() {
         isBlocked = true;
         connection.later(this, connection::closeIfWaitIsInVain);
     }
 
-    /** The transaction of which this answer is a part; null if it stands alone. */
+    /** The transaction of which this reply is a part; null if it stands alone. */
     public @Nullable Transaction transaction() {
         return whole().transaction;
     }
@@ -81,17 +81,17 @@ public final class Answer {
         return outer != null && request.is(0, "xadd");
     }
 
-    /** The answer that the connection knows. */
+    /** The outermost reply, which is the connection's current one. */
     private Answer whole() {
         return outer == null ? this : outer;
     }
 
-    /** Size that a piece of an answer may have now. */
+    /** Size that a piece of a reply may have now. */
     public int pieceBytes() {
         return connection.memory.pieceBytes();
     }
 
-    /** Counts the events that the answer keeps on the heap until the client takes them. */
+    /** Counts the events that the reply keeps on the heap until the client has read them. */
     public void keeps(long bytes) {
         connection.intake.keepsEvents(bytes);
     }
@@ -107,7 +107,7 @@ public final class Answer {
         return connection.memory.clients;
     }
 
-    /** Refuses a large answer that has reserved nothing, if there is no room for it and it hasn't begun. */
+    /** Refuses a large reply that has reserved nothing, if there is no room for it and it hasn't begun. */
     public void admit(long bytes) {
         if (!begun && !connection.intake.admitsResponse(bytes)) {
             throw memory().refusal(MemoryUse.RESPONSES);
@@ -120,25 +120,25 @@ public final class Answer {
         open.add(queued);
     }
 
-    /** Refuses one of the requests, and lets the answer go on with the next one. */
+    /** Refuses one of the requests, and lets the reply continue with the next one. */
     public void refuse(Request one, ErrorReply why) {
         client.refused(one);
         out.error(why);
     }
 
-    /** Sends what was written, and runs the next step when the client can take more. */
+    /** Sends what was written, and runs the next step when the client is ready for more. */
     public void flush(Promise<?> whole, Runnable next) {
         begun = true;
         connection.send(out.take());
         connection.whenWritable(() -> guard(whole, next));
     }
 
-    /** Runs a step after other work of this event loop has had its turn. */
+    /** Runs a step after the other waiting work of this event loop. */
     public void later(Promise<?> whole, Runnable step) {
         connection.later(whole(), () -> guard(whole, step));
     }
 
-    /** Hands a result to {@code then}. A failure, also one of {@code then}, fails the whole. */
+    /** Passes a result to {@code then}, on the connection's event loop. Any failure, also one of {@code then}, fails {@code whole}. */
     public <T> void on(Future<T> future, Promise<?> whole, Consumer<T> then) {
         future.onComplete(result -> connection.here(whole(), () -> {
             if (result.succeeded()) {
@@ -149,7 +149,7 @@ public final class Answer {
         }));
     }
 
-    /** Ends the answer with what {@code write} makes of a result. */
+    /** Ends the reply with the output of {@code write} for a result. */
     public <T> Future<Void> with(Future<T> future, Consumer<T> write) {
         Promise<Void> done = Promise.promise();
         on(future, done, result -> {
@@ -159,14 +159,14 @@ public final class Answer {
         return done.future();
     }
 
-    /** Goes on with a result, and ends the answer when that step has ended. */
+    /** Runs a step with a result, and ends the reply when that step has ended. */
     public <T> Future<Void> then(Future<T> future, Function<T, Future<Void>> step) {
         Promise<Void> done = Promise.promise();
         on(future, done, result -> step.apply(result).onComplete(done));
         return done.future();
     }
 
-    /** Answers with an array of the answers to a transaction's requests, each sent before the next request runs. */
+    /** Runs a transaction, and replies with an array of its requests' replies. Each is sent before the next request runs. */
     public Future<Void> runAll(Transaction queued) {
         List<Request> all = queued.requests();
         transaction = queued;

@@ -10,7 +10,7 @@ import dev.tidemark.resp.protocol.Request;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** A client on its connection: the token that it has shown, the streams that it may see, and what it has told about itself. */
+/** The state of a connection's client: its token, the streams that it may see, and the name and protocol that it has chosen. */
 public final class Client {
     /** Unique number of the connection within this process. */
     public final long number;
@@ -21,7 +21,7 @@ public final class Client {
     /** The requests since {@code MULTI}; null if there is no transaction. */
     public @Nullable Transaction transaction;
 
-    /** Empty unless {@code resp.on_gap} is {@code once}. */
+    /** The gaps that were reported to this client. Empty unless {@code resp.on_gap} is {@code once}. */
     public final ReportedGaps gaps = new ReportedGaps();
 
     private final String address;
@@ -37,7 +37,7 @@ public final class Client {
         caller = access.caller(null);
     }
 
-    /** Forgets all that the client has told. */
+    /** Forgets the client's name, protocol, transaction and token. */
     public void reset() {
         name = "";
         protocol = 2;
@@ -45,7 +45,9 @@ public final class Client {
         caller = access.caller(null);
     }
 
-    /** Notes a refusal. That ends a transaction if the client meant to end it, and otherwise spoils it. */
+    /**
+     * Records that a request was refused. A refused {@code EXEC} or {@code DISCARD} ends the transaction, and any other refusal makes its {@code EXEC} fail.
+     */
     void refused(Request request) {
         if (request.is(0, "exec") || request.is(0, "discard")) {
             transaction = null;
@@ -59,7 +61,7 @@ public final class Client {
         return transaction == null ? 0 : transaction.bytes();
     }
 
-    /** True if the client has shown a valid token, or needs none. */
+    /** True if the client has presented a valid token, or needs none. */
     public boolean isKnown() {
         return caller.isKnown();
     }
@@ -74,13 +76,13 @@ public final class Client {
         caller.must(right, name);
     }
 
-    /** Tells this connection from all others of the process. */
+    /** Returns a name for this connection that is unique in the process. */
     public String connection() {
         return address + "#resp" + number;
     }
 
     /**
-     * Takes a token. If it isn't valid, the one before stays in force.
+     * Switches to a token. If that token isn't valid, the previous one stays in force.
      *
      * @throws ErrorReply as Redis refuses a wrong password
      */
@@ -98,7 +100,7 @@ public final class Client {
     }
 
     /**
-     * The name of the stream that a key stands for. Null if the key is no name, or none that the client may read.
+     * The name of the stream that a key stands for. Null if the key isn't a valid name, or not one that the client may read.
      *
      * @throws Problem {@link Problem.Kind#UNAUTHORIZED} if the token isn't valid any more
      */
@@ -116,7 +118,7 @@ public final class Client {
         return StreamName.ofUser(Request.exactText(key));
     }
 
-    /** The same as {@link #name(byte[])}; null in place of the problem. */
+    /** Like {@link #name(byte[])}, but returns null for an invalid name. */
     public static @Nullable StreamName nameOrNull(byte[] key) {
         try {
             return name(key);

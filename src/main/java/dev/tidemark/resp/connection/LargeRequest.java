@@ -6,8 +6,8 @@ import dev.tidemark.runtime.Clock;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Counts a writer's request in the memory of bodies, from the moment at which it is large until it is answered. So no reader can take its room.
- * Owned by the connection's event loop.
+ * Counts a writer's request in the memory for bodies, from the moment that it becomes large until its reply. So readers can't use up its room. Owned by the
+ * connection's event loop.
  */
 final class LargeRequest {
     /** Bytes of requests that every connection may hold. The limit on connections allows for them. */
@@ -32,7 +32,7 @@ final class LargeRequest {
     }
 
     /**
-     * Notes the size that the request has now.
+     * Records the request's current size.
      *
      * @throws ErrorReply if there is no room
      */
@@ -49,7 +49,7 @@ final class LargeRequest {
         counted = bytes;
     }
 
-    /** Notes that the request is whole, so that it keeps its memory. False if there is no room. */
+    /** Records that the request is complete, so that it keeps its memory. False if there is no room. */
     boolean isKept(long bytes) {
         try {
             grows(bytes);

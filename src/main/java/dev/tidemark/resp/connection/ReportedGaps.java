@@ -11,14 +11,14 @@ import java.util.Map;
 public final class ReportedGaps {
     private static final int STREAMS_MAX = 1_000;
 
-    /** The last one of each stream and direction, oldest first. */
+    /** The last reported gap of each stream and direction, oldest first. */
     private final Map<Way, Reported> last = new LinkedHashMap<>();
 
     private record Way(StreamName stream, boolean descending) {}
 
     private record Reported(Position start, Gap gap) {}
 
-    /** The place at which a read begins. */
+    /** The position at which a read begins. */
     public static Position start(PositionRange read) {
         return read.descending() ? read.through() : read.after();
     }
@@ -32,7 +32,7 @@ public final class ReportedGaps {
         }
     }
 
-    /** True if a read from the same place was refused for this gap. Gaps are reported in the order of their ends. */
+    /** True if a read from the same position was refused for this gap. Gaps are reported in the order of their ends. */
     public boolean has(StreamName stream, PositionRange read, Gap gap) {
         Reported known = last.get(new Way(stream, read.descending()));
         return known != null

@@ -37,8 +37,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * One connection of a Redis client. Answers requests one after the other: the next one stays undecoded until the client has taken enough of
- * the last answer. Owned by its event loop.
+ * One connection of a Redis client. Handles requests one after the other: the next one stays undecoded until the client has read enough of the last reply.
+ * Owned by its event loop.
  */
 public final class RespConnection implements Connections.Peer, RequestDecoder.Receiver {
     private static final Logger LOG = LoggerFactory.getLogger(RespConnection.class);
@@ -60,27 +60,27 @@ public final class RespConnection implements Connections.Peer, RequestDecoder.Re
     private final Context context = Vertx.currentContext();
     private final Thread eventLoop = Thread.currentThread();
 
-    /** The answer under way. */
+    /** The running reply; null between requests. */
     private @Nullable Answer answer;
-    /** The next step of an answer whose client must take more first. */
+    /** The next step of a reply that waits until the client has read more. */
     private @Nullable Runnable next;
-    /** Time since when a request is awaited. */
+    /** Time since which a request is awaited. */
     private long sinceNs;
-    /** Time since when the connection closes; 0 if it doesn't. */
+    /** Time at which the connection began to close; 0 while it is open. */
     private long closingNs;
     /** True if the client sends nothing more, and its last request has begun. */
     private boolean inputIsOver;
-    /** Bytes that were sent of the answer under way. */
+    /** Bytes of the running reply that were sent. */
     private long sentBytes;
 
     /**
-     * Things that all connections of an event loop share.
+     * The services and settings that all connections of an event loop share.
      *
-     * @param commands runs a command; the answer has ended when the future completes
+     * @param commands runs a command; the reply has ended when the future completes
      * @param writing the limits of appends; null if no client may write
      * @param bodies counts the requests that only writers may send
-     * @param pingMs time without any answer after which a client's machine is lost
-     * @param closeMs time that a client has to take the last answer
+     * @param pingMs time without any response after which a client's machine counts as lost
+     * @param closeMs time that a client has to read the last reply
      */
     public record OfEdge(
             Function<Answer, Future<Void>> commands,
@@ -92,7 +92,7 @@ public final class RespConnection implements Connections.Peer, RequestDecoder.Re
             long closeMs,
             Clock clock) {}
 
-    /** A connection that was just made. */
+    /** Wraps a newly accepted socket. */
     public RespConnection(NetSocketInternal socket, Client client, OfEdge ofEdge) {
         this.client = client;
         this.ofEdge = ofEdge;
@@ -109,7 +109,7 @@ public final class RespConnection implements Connections.Peer, RequestDecoder.Re
         socket.closeHandler(v -> leave());
     }
 
-    /** Begins to take requests. */
+    /** Starts reading requests. */
     public void begin() {
         int waitingMax = memory.waitingBytesMax();
         channel.config().setWriteBufferWaterMark(new WriteBufferWaterMark(waitingMax / 2, waitingMax));
@@ -171,7 +171,7 @@ public final class RespConnection implements Connections.Peer, RequestDecoder.Re
         return requestBytes <= LargeRequest.SMALL_BYTES_MAX || commands.tryHold(requestBytes + client.queuedBytes());
     }
 
-    /** Takes room for one more request of the open transaction. */
+    /** Reserves room for one more request of the open transaction. */
     void queues(long requestBytes) {
         long bytes = client.queuedBytes() + requestBytes;
         if (bytes > LargeRequest.SMALL_BYTES_MAX && !commands.tryHold(bytes)) {
@@ -185,7 +185,7 @@ public final class RespConnection implements Connections.Peer, RequestDecoder.Re
 
     private void take(Object message) {
         if (closingNs != 0) {
-            // Of a connection that was never begun, these are bytes.
+            // If begin() was never called, there is no decoder, and the message is a buffer that must be released.
             ReferenceCountUtil.release(message);
         } else if (message instanceof Pipeline pipeline) {
             if (isWriter() ? large.isKept(pipeline.bytes()) : hasRoom(pipeline.bytes())) {
@@ -198,7 +198,7 @@ public final class RespConnection implements Connections.Peer, RequestDecoder.Re
         }
     }
 
-    /** Tells why nothing more is taken from this client, and closes. */
+    /** Sends an error, and closes the connection. */
     public void refuse(ErrorReply why) {
         ReplyWriter last = new ReplyWriter(client.protocol);
         last.error(why);
@@ -211,7 +211,7 @@ public final class RespConnection implements Connections.Peer, RequestDecoder.Re
         run(begun).onComplete(result -> here(begun, () -> end(begun, result)));
     }
 
-    /** Runs the command of an answer, or of a part of a transaction's answer. */
+    /** Runs the command of a reply, or of a part of a transaction's reply. */
     Future<Void> run(Answer begun) {
         begun.keeps(0);
         try {
@@ -276,7 +276,7 @@ public final class RespConnection implements Connections.Peer, RequestDecoder.Re
         return ErrorReply.error("internal error; the server's log has the cause");
     }
 
-    /** Notes that the client sends nothing more. A request under way is still answered, unless it waits for events. */
+    /** Records that the client sends nothing more. A running request still gets its reply, unless it waits for events. */
     private void inputEnded() {
         inputIsOver = true;
         Answer last = answer;
@@ -300,7 +300,7 @@ public final class RespConnection implements Connections.Peer, RequestDecoder.Re
         var unused = output.writeAndFlush(bytes);
     }
 
-    /** Runs a step of the answer under way when the client can take more. */
+    /** Runs a step of the running reply when the client is ready for more. */
     void whenWritable(Runnable step) {
         next = step;
         writabilityChanged();
@@ -316,9 +316,9 @@ public final class RespConnection implements Connections.Peer, RequestDecoder.Re
         }
     }
 
-    // ---- steps of an answer
+    // ---- steps of a reply
 
-    /** Runs a step in turn with the work of other clients, unless the answer is over then. */
+    /** Runs a step after the other waiting work of the event loop, unless the reply has ended by then. */
     void later(Answer of, Runnable step) {
         VertxLoops.inTurn(context, () -> {
             if (answer == of) {
@@ -327,7 +327,7 @@ public final class RespConnection implements Connections.Peer, RequestDecoder.Re
         });
     }
 
-    /** Runs a step on the connection's event loop, whatever thread a result comes on, unless the answer is over. */
+    /** Runs a step on the connection's event loop, whatever thread a result comes on, unless the reply is over. */
     void here(Answer of, Runnable step) {
         if (Thread.currentThread() != eventLoop) {
             context.runOnContext(v -> here(of, step));
@@ -338,7 +338,7 @@ public final class RespConnection implements Connections.Peer, RequestDecoder.Re
 
     // ---- the end
 
-    /** Closes when the client has taken what was written. */
+    /** Closes when the client has read what was written. */
     public void close() {
         if (closingNs == 0) {
             leave();
@@ -353,7 +353,7 @@ public final class RespConnection implements Connections.Peer, RequestDecoder.Re
         var unused = output.close();
     }
 
-    /** Drops the answer under way, and takes no further request. */
+    /** Drops the running reply, and accepts no further request. */
     private void leave() {
         if (closingNs == 0) {
             closingNs = Math.max(1, ofEdge.clock.monotonicNs());
@@ -370,7 +370,7 @@ public final class RespConnection implements Connections.Peer, RequestDecoder.Re
         }
     }
 
-    /** Ends the connection because the server stops: now if nothing is under way, otherwise with the answer. */
+    /** Ends the connection because the server stops: now if it is idle or blocked, otherwise after the running reply. */
     public void stop() {
         Answer current = answer;
         if (current == null || current.isBlocked) {
@@ -394,7 +394,7 @@ public final class RespConnection implements Connections.Peer, RequestDecoder.Re
         return current == null ? Math.max(1, nowNs - sinceNs) : 1;
     }
 
-    /** Cuts the client off if it takes nothing, or is gone. */
+    /** Cuts the client off if it reads nothing, or is gone. */
     public void tick(long nowNs) {
         intake.count();
         boolean late = closingNs != 0 && nowNs - closingNs >= ofEdge.closeMs * 1_000_000;

@@ -10,9 +10,9 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The requests that a client sends between {@code MULTI} and {@code EXEC}. Client libraries put these words around a pipeline. The
- * requests run in their order, each with the rights that the client has then. Appends go on meanwhile, so the reads are no snapshot. All
- * {@code XADD}s are one append.
+ * The requests that a client sends between {@code MULTI} and {@code EXEC}. Client libraries put these commands around a pipeline. The requests run in their
+ * order, each with the rights that the client has then. Other clients' appends continue meanwhile, so the reads aren't a snapshot. All {@code XADD}s are one
+ * append.
  */
 public final class Transaction {
     static final int REQUESTS_MAX = 10_000;
@@ -20,14 +20,14 @@ public final class Transaction {
 
     /** The {@code XADD}s among the requests. */
     public final List<Request> additions = new ArrayList<>();
-    /** Writers of the answers to the {@link #additions} that have none yet; null until their append has ended. */
+    /** The writers of the remaining replies to the {@link #additions}; null until their append has ended. */
     public @Nullable Iterator<Consumer<ReplyWriter>> added;
     /** True if an {@code XADD} has failed, so that nothing may be acknowledged. */
     public boolean lacksEntries;
 
     private final List<Request> requests = new ArrayList<>();
     private long bytes;
-    /** The answer to {@code EXEC} if a request was refused; else null. */
+    /** The reply to {@code EXEC} if a request was refused; else null. */
     private @Nullable ErrorReply abort;
 
     /** @throws ErrorReply if the transaction is full */
@@ -46,12 +46,12 @@ public final class Transaction {
         }
     }
 
-    /** Notes that a request was refused, so that none may run. */
+    /** Records that a request was refused, so that none may run. */
     void refuse() {
         end("EXECABORT Transaction discarded because of previous errors.");
     }
 
-    /** Refuses a request that Redis would have queued. Gives the error for it, and lets {@code EXEC} tell the reason again. */
+    /** Refuses a request that Redis would have queued. Returns the request's error, and makes {@code EXEC} report the reason again. */
     public ErrorReply refuse(String reason) {
         end("EXECABORT Transaction discarded because of: " + reason);
         return ErrorReply.error(reason);

@@ -1,4 +1,4 @@
-/** Connections of Redis clients: who they are, and the answer that each one waits for. */
+/** Connections of Redis clients: each client's state, and the reply that it waits for. */
 @NullMarked
 @CheckReturnValue
 package dev.tidemark.resp.connection;

@@ -4,8 +4,8 @@ import dev.tidemark.event.id.Cursor;
 import dev.tidemark.event.id.Problem;
 
 /**
- * A refusal as a Redis client gets it: a code in capitals, then a sentence. Where Redis has the same refusal, the words are those of
- * Redis 7.0, because clients look at them. No stack trace is recorded, because most refusals are the sender's mistakes.
+ * A refusal as a Redis client gets it: a code in capitals, then a sentence. Where Redis has the same refusal, the words are those of Redis 7.0, because clients
+ * match on them. No stack trace is recorded, because most refusals are the sender's mistakes.
  */
 public final class ErrorReply extends RuntimeException {
     private static final long serialVersionUID = 1L;
@@ -36,7 +36,7 @@ public final class ErrorReply extends RuntimeException {
         return new ErrorReply("NOAUTH Authentication required.");
     }
 
-    /** Bytes that aren't a request. The connection closes after this, because nobody knows where the next request begins. */
+    /** Builds the error for bytes that aren't a request. The connection then closes, because the start of the next request is unknown. */
     static ErrorReply protocol(String sentence) {
         return error("Protocol error: " + sentence);
     }
@@ -52,7 +52,7 @@ public final class ErrorReply extends RuntimeException {
         };
     }
 
-    /** The position after a gap, as an id of Redis. */
+    /** Returns an error's ending that names the position after a gap, as a Redis id; empty if that is unknown. */
     private static String wayOn(Problem gap) {
         Cursor cursor = gap.fields().get("cursor") instanceof String text ? Cursor.parseOrNull(text) : null;
         return cursor == null ? "" : "; go on after " + cursor.position().entryId();

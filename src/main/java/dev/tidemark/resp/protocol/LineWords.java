@@ -6,8 +6,8 @@ import java.util.HexFormat;
 import java.util.List;
 
 /**
- * Splits a line into words, as people type them. A word may stand in double quotes, with {@code \n \r \t \b \a \xHH}, or in single quotes,
- * where only {@code \'} means something else than it says.
+ * Splits a line into words, as people type them. A word may be in double quotes, with {@code \n \r \t \b \a \xHH}, or in single quotes, where only {@code \'}
+ * is an escape.
  */
 final class LineWords {
     private static final String ESCAPES = "nrtba";
@@ -73,7 +73,7 @@ final class LineWords {
         }
     }
 
-    /** The byte that stands behind a backslash. */
+    /** Reads the escape after a backslash, and returns its byte. */
     private int escaped() {
         byte b = line[at++];
         if (b == 'x' && at + 1 < line.length && HexFormat.isHexDigit(line[at]) && HexFormat.isHexDigit(line[at + 1])) {

@@ -7,8 +7,8 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Adjacent requests that are carried out together, so that they wait for the disk only once: {@code XADD}s to one key, or {@code XACK}s to
- * one group. Each gets an answer of its own. Any other request is a pipeline by itself.
+ * Adjacent requests that are carried out together, so that they wait for the disk only once: {@code XADD}s to one key, or {@code XACK}s to one group. Each gets
+ * a reply of its own. Any other request is a pipeline by itself.
  *
  * @param requests at least one. If there are more, each has the least number of words of its command
  * @param bytes heap that they take, approximately
@@ -27,7 +27,7 @@ public record Pipeline(List<Request> requests, int bytes) {
     }
 
     /**
-     * Joins a request with those behind it that are whole already. Leaves all other bytes in the buffer.
+     * Joins a request with the following ones that have arrived completely. Leaves all other bytes in the buffer.
      *
      * @param requestsMax most requests of the pipeline
      */

@@ -8,10 +8,7 @@ import io.netty.buffer.Unpooled;
 import java.nio.charset.StandardCharsets;
 import org.jspecify.annotations.Nullable;
 
-/**
- * Writes replies in RESP2 or RESP3. An array or map begins with its size, and then the caller writes so many values. Owned by one
- * connection.
- */
+/** Writes replies in RESP2 or RESP3. An array or map begins with its size, and then the caller writes that many values. Owned by one connection. */
 public final class ReplyWriter {
     private static final int SIZE = 256;
 
@@ -29,7 +26,7 @@ public final class ReplyWriter {
         this.protocol = protocol;
     }
 
-    /** Goes on in another version. */
+    /** Switches to another version of the protocol. */
     public void protocol(int version) {
         protocol = version;
     }
@@ -69,7 +66,7 @@ public final class ReplyWriter {
         }
     }
 
-    /** Puts a line before an index of the scratch, and gives the index at which the line begins. */
+    /** Puts a line before an index of the scratch, and returns the index at which the line begins. */
     private int lineBefore(int end, char sign, long number) {
         scratch[end - 2] = '\r';
         scratch[end - 1] = '\n';
@@ -101,7 +98,7 @@ public final class ReplyWriter {
         return this;
     }
 
-    /** Line breaks become spaces, because errors quote what clients sent. */
+    /** Writes an error. Its line breaks become spaces, because errors quote what clients sent. */
     public void error(ErrorReply error) {
         line('-', error.text().replace('\r', ' ').replace('\n', ' '));
     }
@@ -136,7 +133,7 @@ public final class ReplyWriter {
         return this;
     }
 
-    /** Null stands for no value. */
+    /** Writes a number, or {@link #none} for null. */
     @CanIgnoreReturnValue
     public ReplyWriter numberOrNone(@Nullable Long number) {
         if (number == null) {
@@ -146,7 +143,7 @@ public final class ReplyWriter {
         return number(number);
     }
 
-    /** A longer text for people. */
+    /** Writes a longer text for people: a verbatim string in RESP3. */
     public void lines(String text) {
         if (protocol == 2) {
             text(text);
@@ -158,7 +155,7 @@ public final class ReplyWriter {
         end();
     }
 
-    /** No value. */
+    /** Writes a null value. */
     public void none() {
         if (protocol == 2) {
             line('$', -1);
@@ -167,7 +164,7 @@ public final class ReplyWriter {
         }
     }
 
-    /** No array. RESP2 tells that from no value. */
+    /** Writes a null array, which RESP2 distinguishes from a null value. */
     public void noArray() {
         if (protocol == 2) {
             line('*', -1);
@@ -184,13 +181,13 @@ public final class ReplyWriter {
         return this;
     }
 
-    /** A map of so many pairs. */
+    /** Begins a map of this many pairs. */
     @CanIgnoreReturnValue
     public ReplyWriter map(long size) {
         return protocol == 2 ? array(2 * size) : sized('%', size);
     }
 
-    /** A set of so many values. */
+    /** Begins a set of this many values. */
     @CanIgnoreReturnValue
     public ReplyWriter set(long size) {
         return protocol == 2 ? array(size) : sized('~', size);
@@ -202,12 +199,12 @@ public final class ReplyWriter {
         return this;
     }
 
-    /** The answer of a read with so many streams. Each begins with {@link #stream}. */
+    /** Begins the reply of a read with this many streams. Each stream begins with {@link #stream}. */
     public void streams(int size) {
         line(protocol == 2 ? '*' : '%', size);
     }
 
-    /** One stream of {@link #streams}; its entries follow. */
+    /** Begins one stream of {@link #streams}; its entries follow. */
     public void stream(byte[] key) {
         if (protocol == 2) {
             array(2);

@@ -49,12 +49,12 @@ public record Request(List<byte[]> words, int bytes) {
         return text;
     }
 
-    /** The text of a word that is compared with names of commands and options, which may be written in capitals or not. */
+    /** Returns a word in lower case, to compare it with the names of commands and options. */
     public String name(int i) {
         return text(i).toLowerCase(Locale.ROOT);
     }
 
-    /** True if a word is that name, in capitals or not. Faster than {@link #name}. */
+    /** True if a word is that name, ignoring case. Faster than {@link #name}. */
     public boolean is(int i, String lowerCase) {
         return is(words.get(i), lowerCase);
     }

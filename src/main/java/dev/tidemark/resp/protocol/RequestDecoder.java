@@ -5,7 +5,7 @@ import io.netty.channel.ChannelHandlerContext;
 import io.netty.handler.codec.ByteToMessageDecoder;
 import java.util.List;
 
-/** Hands a connection its requests, each {@link Pipeline} when the connection asks for it. */
+/** Decodes a connection's requests, and passes on each {@link Pipeline} when the connection is ready for it. */
 public final class RequestDecoder extends ByteToMessageDecoder {
     private final RequestParser parser = new RequestParser();
     private final Receiver receiver;
@@ -25,10 +25,10 @@ public final class RequestDecoder extends ByteToMessageDecoder {
         /** Most requests of a pipeline; 1 if none are joined. */
         int joinedMax();
 
-        /** Tells how many bytes a request takes that isn't whole yet. Throws an {@link ErrorReply} if there is no room for them. */
+        /** Reports the size of a request that isn't complete yet. Throws an {@link ErrorReply} if there is no room for it. */
         void waits(long bytes);
 
-        /** Tells that the client can take more, or no longer can. */
+        /** Reports that the channel has become writable, or unwritable. */
         void writabilityChanged();
     }
 
@@ -36,10 +36,10 @@ public final class RequestDecoder extends ByteToMessageDecoder {
         this.receiver = receiver;
     }
 
-    /** Gives a {@link Pipeline}, or an {@link ErrorReply} as the last message. */
+    /** Emits a {@link Pipeline}, or an {@link ErrorReply} as the last message. */
     @Override
     protected void decode(ChannelHandlerContext context, ByteBuf in, List<Object> out) {
-        // A client that is gone gets no answer to what it has left.
+        // The remaining requests of a disconnected client are dropped.
         if (broken || !context.channel().isActive()) {
             in.skipBytes(in.readableBytes());
             return;

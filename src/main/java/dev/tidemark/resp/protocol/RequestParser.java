@@ -14,13 +14,13 @@ import org.jspecify.annotations.Nullable;
  *   XLEN orders LF
  * </pre>
  *
- * Takes each byte string as soon as it is whole. What has come of the next one stays in the buffer, so a length that is announced takes no
+ * Consumes each byte string as soon as it is complete. An incomplete one stays in the buffer, so a length that is announced takes no
  * memory. Owned by one connection.
  */
 public final class RequestParser {
     /** Greatest size of a request. Only an {@code XADD} may be larger. */
     public static final int BYTES_MAX = 1 << 20;
-    /** Greatest size of a request from a client that hasn't shown a token yet. */
+    /** Greatest size of a request from a client that hasn't presented a token yet. */
     static final int UNKNOWN_BYTES_MAX = 16 << 10;
     /** Longest line. */
     static final int LINE_BYTES_MAX = 64 << 10;
@@ -36,18 +36,18 @@ public final class RequestParser {
     /** Length of the next byte string; {@link #NONE} if that hasn't come. */
     private int length = NONE;
 
-    /** Heap that the part of a request takes that was taken from the buffer so far. */
+    /** Heap of the current request's words that are parsed so far. */
     public int bytes() {
         return bytes;
     }
 
-    /** Takes the next request of a client that may not write. */
+    /** Parses the next request of a client that may not write. */
     public @Nullable Request parse(ByteBuf in, boolean known) {
         return parse(in, known, BYTES_MAX);
     }
 
     /**
-     * Takes the next request from the buffer.
+     * Parses the next request from the buffer.
      *
      * @param known true if the client may read, so that its requests may be large
      * @param addBytesMax greatest size of an {@code XADD} of such a client; at least {@link #BYTES_MAX}
@@ -99,7 +99,7 @@ public final class RequestParser {
 
     // ---- lines
 
-    /** Takes a line of words. An empty line has none. */
+    /** Parses a line of words. An empty line has none. */
     private boolean takeLine(ByteBuf in) {
         int end = in.forEachByte(ByteProcessor.FIND_LF);
         if ((end < 0 ? in.writerIndex() : end) - in.readerIndex() > LINE_BYTES_MAX) {
@@ -116,7 +116,7 @@ public final class RequestParser {
 
     // ---- arrays
 
-    /** Takes the number of byte strings. An array without any is passed over, as in Redis. */
+    /** Parses the number of byte strings. An array without any is skipped, as in Redis. */
     private boolean beginArray(ByteBuf in, int bytesMax) {
         Long count = takeNumber(in, "too big mbulk count string", "invalid multibulk length");
         if (count == null) {
@@ -162,7 +162,7 @@ public final class RequestParser {
         return true;
     }
 
-    /** Takes the number behind a sign, up to the end of its line; null if that hasn't come. */
+    /** Parses the number after a type byte, up to the end of its line; null if the line isn't complete yet. */
     private static @Nullable Long takeNumber(ByteBuf in, String tooLong, String invalid) {
         int from = in.readerIndex() + 1;
         Long plain = takePlainNumber(in, from);
@@ -186,7 +186,7 @@ public final class RequestParser {
         return number;
     }
 
-    /** The short way for a small positive number whose line is whole; null for all else. */
+    /** The fast path for a small positive number whose line is complete; null for anything else. */
     private static @Nullable Long takePlainNumber(ByteBuf in, int from) {
         int last = Math.min(from + PLAIN_DIGITS_MAX, in.writerIndex() - 2);
         long number = 0;

@@ -1,4 +1,4 @@
-/** The language of Redis clients, RESP2 and RESP3: requests in, replies out. */
+/** The protocol of Redis clients, RESP2 and RESP3: requests in, replies out. */
 @NullMarked
 @CheckReturnValue
 package dev.tidemark.resp.protocol;
