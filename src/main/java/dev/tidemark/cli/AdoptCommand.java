@@ -13,11 +13,11 @@ import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-/** {@code adopt KEY}: takes in a Redis stream that other programs write, and waits until its entries are archived. */
+/** {@code adopt KEY}: adopts a Redis stream that other programs write, and waits until its entries are archived. */
 @Command(name = "adopt", description = "Archive a Redis stream that other programs write. Nothing in Redis is changed.")
 final class AdoptCommand implements Runnable {
     private static final long LOOK_MS = 100;
-    /** Time for the server to connect to Redis. */
+    /** Time that the server gets to connect to Redis, before the command stops waiting. */
     private static final long AWAY_NS = 1_000_000_000L;
     /** Time for the archive to catch up with a part, while reading pauses. */
     private static final long PAUSED_NS = 3_000_000_000L;
@@ -62,14 +62,14 @@ final class AdoptCommand implements Runnable {
         terminal.flush();
     }
 
-    /** Waits until all entries that were there are archived, or until nothing has moved for a while. */
+    /** Waits until all existing entries are archived, or until nothing has moved for a while. */
     private AdoptedStreamText caughtUp(TidemarkClient client, String stream) {
         String before = "";
         long sinceNs = System.nanoTime();
         while (true) {
             AdoptedStreamText now = look(client, stream);
             if (now.isCaughtUp()) {
-                // The numbers are true only when everything is in the archive.
+                // The counts are exact only when everything is in the archive.
                 byte[] unused = StreamsCommand.call(client, "POST", Map.of(), "streams", stream, "fold");
                 return look(client, stream);
             }

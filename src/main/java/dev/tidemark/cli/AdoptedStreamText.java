@@ -9,11 +9,11 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Set;
 
-/** An adopted stream, in words for people. */
+/** Describes an adopted stream in text for people. */
 final class AdoptedStreamText {
     private static final DateTimeFormatter TIME = DateTimeFormatter.ofPattern("uuuu-MM-dd HH:mm", Locale.ROOT);
     private static final Set<String> WINDOW = Set.of("live_max_events", "live_max_age", "live_max_bytes");
-    /** A consumer group whose consumers were away for longer has none, for people. */
+    /** A consumer group whose consumers were idle for this long is shown as having no consumer. */
     private static final long IDLE_MS = 60_000;
 
     /** Beginning of the server's {@code trouble} for a key that Redis lacks. */
@@ -46,9 +46,9 @@ final class AdoptedStreamText {
         return stream.has("adopted");
     }
 
-    // ---- while it is taken in
+    // ---- the state of the adoption
 
-    /** True if everything was read that is in Redis. */
+    /** True if all entries in Redis were read. */
     boolean isCaughtUp() {
         return state.equals("live") || state.equals("timed");
     }
@@ -58,12 +58,12 @@ final class AdoptedStreamText {
         return state.equals("away");
     }
 
-    /** True if the source can't be asked. A key that doesn't exist yet is no such fault. */
+    /** True if the source is unreachable. A key that doesn't exist yet doesn't count as that. */
     boolean isUnreadable() {
         return isAway() && !adopted.text("trouble", "").startsWith(NO_KEY);
     }
 
-    /** True if something must be mended before anything is read. */
+    /** True if a problem must be fixed before anything is read. */
     boolean isPaused() {
         return state.equals("paused");
     }
@@ -77,9 +77,9 @@ final class AdoptedStreamText {
                 + " to go";
     }
 
-    // ---- in words
+    // ---- texts
 
-    /** The answer to an adoption. */
+    /** The output of {@code adopt}. */
     String adopted() {
         String key = adopted.text("key", "");
         StringBuilder text = new StringBuilder(name + ": adopted from " + adopted.text("url", ""));
@@ -105,7 +105,7 @@ final class AdoptedStreamText {
                 .anyMatch(setting -> !settings.text(setting, "none").equals("none"));
     }
 
-    /** The stream and its key, with all that an operator should know. */
+    /** The output of {@code streams show}: the stream, its key, and the key's consumer groups. */
     String shown() {
         StringBuilder text = new StringBuilder(name + "   adopted, " + state + "   archived " + count(archived)
                 + " since "
@@ -126,7 +126,7 @@ final class AdoptedStreamText {
         return text.toString();
     }
 
-    /** The time that Tidemark may be away; empty if nobody trims, or the server doesn't know yet. */
+    /** Describes how long Tidemark may be down without missing entries; empty if no program trims, or the server doesn't know yet. */
     private String margin() {
         long marginMs = adopted.number("margin_ms", -1);
         return marginMs < 0
@@ -150,7 +150,7 @@ final class AdoptedStreamText {
         return text.toString();
     }
 
-    /** The entries that a consumer group still has to read or to acknowledge. */
+    /** Describes the entries that a consumer group still has to read or to acknowledge. */
     private static String left(JsonFields group) {
         long behind = group.number("behind", -1);
         long pending = group.number("pending", 0);

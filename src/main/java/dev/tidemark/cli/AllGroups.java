@@ -13,7 +13,7 @@ final class AllGroups {
     private AllGroups() {}
 
     /**
-     * @param wide true for further columns. Scripts count on the narrow form
+     * @param wide true for further columns. Scripts rely on the narrow form
      * @throws CommandFailure after the last page, if groups are missing
      */
     static void print(ServerOptions server, Terminal terminal, boolean wide) {

@@ -18,7 +18,7 @@ import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-/** {@code tidemark cluster …}: makes the tier of a new cluster, and watches and drains the nodes of a running one. */
+/** {@code tidemark cluster …}: fills the tier of a new cluster, and watches and drains the nodes of a running one. */
 @Command(name = "cluster", description = "Prepare, watch and drain a cluster.", addMethodSubcommands = false)
 final class ClusterCommand {
     static final List<String> SUBCOMMANDS = List.of("status", "drain", "settle", "init", "restore");
@@ -172,7 +172,7 @@ final class ClusterCommand {
         offline(config, cluster -> OfflineInit.restore(cluster, backup, deleted, acceptsLoss, terminal::note));
     }
 
-    /** Work on the tier of a cluster that doesn't run yet. Gives its result in words. */
+    /** A task on the tier of a cluster that doesn't run yet. Returns its result as text. */
     private interface Offline {
         String run(Configuration cluster) throws IOException;
     }

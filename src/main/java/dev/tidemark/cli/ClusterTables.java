@@ -9,7 +9,7 @@ import java.util.Objects;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
-/** The response of {@code GET /v1/cluster}, for people. */
+/** Formats the response of {@code GET /v1/cluster} as tables for people. */
 record ClusterTables(JsonObject status) {
     List<JsonObject> nodes() {
         return objects("nodes");

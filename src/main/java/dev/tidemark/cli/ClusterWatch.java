@@ -18,7 +18,7 @@ import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 
-/** Asks a node for the status of its cluster, once or until something has come about. Blocks. */
+/** Asks a node for the status of its cluster, once or until a condition holds. Blocks. */
 final class ClusterWatch {
     private static final long PAUSE_MS = 300;
     private static final Set<String> TAKING_SHARDS = Set.of("serving", "joining");
@@ -82,7 +82,7 @@ final class ClusterWatch {
         Buffer unused = call("DELETE", "cluster", "nodes", name, "drain");
     }
 
-    /** Waits until no shard is to move, with at least so many nodes that take shards. */
+    /** Waits until no shard is to move, with at least this many nodes that take shards. */
     ClusterTables settle(int nodesMin, long timeoutMs) {
         return await(timeoutMs, status -> {
             long nodes = status.nodes().stream()
@@ -97,9 +97,10 @@ final class ClusterWatch {
     }
 
     /**
-     * Notes each new state on the way. The node that is asked may be unreachable meanwhile, because it may be the one that restarts.
+     * Polls the status until a condition holds, and prints each new state. The node that is asked may be unreachable meanwhile, because it may be the one that
+     * restarts.
      *
-     * @param missing gives what hasn't come about yet, in words; empty at the end
+     * @param missing describes the unmet condition; returns an empty text once the condition holds
      */
     @CanIgnoreReturnValue
     private ClusterTables await(long timeoutMs, Function<ClusterTables, String> missing) {

@@ -8,7 +8,7 @@ import dev.tidemark.event.id.Problem;
 import java.util.List;
 import java.util.Locale;
 
-/** The tables of {@code groups}. Scripts count on the narrow forms, so further columns are only in the wide ones. */
+/** The tables of {@code groups}. Scripts rely on the narrow forms, so further columns are only in the wide ones. */
 final class GroupList {
     private GroupList() {}
 

@@ -124,7 +124,7 @@ final class GroupsCommand implements Runnable {
         terminal.flush();
     }
 
-    /** Returns true if an event has a last failure. */
+    /** Prints a table of events. Returns true if any has a last failure. */
     private boolean printEvents(Stream<PendingEvent> events, boolean wide, boolean keyed) {
         boolean hasFailures = false;
         terminal.print(GroupList.eventsHeading(wide, keyed));

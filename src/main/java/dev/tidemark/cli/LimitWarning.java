@@ -44,7 +44,7 @@ final class LimitWarning {
         stream = StreamsCommand.one(client, name);
     }
 
-    /** One sentence for each setting that removes events. Never fails: the change itself reports a wrong value, name or token. */
+    /** Returns one sentence for each setting that removes events. Never fails: the change itself reports a wrong value, name or token. */
     static List<String> of(TidemarkClient client, String name, Map<String, @Nullable Object> changes, long nowMs) {
         List<String> warnings = new ArrayList<>();
         if (LIMITS.stream().noneMatch(limit -> changes.get(limit.key()) != null)) {
@@ -69,7 +69,7 @@ final class LimitWarning {
         }
     }
 
-    /** Empty if the limit isn't lower than before, or if the stream is within it. */
+    /** Describes the events that a limit removes. Empty if the limit isn't lower than before, or if the stream is within it. */
     private String effect(Setting limit, long value) {
         String before = StreamsCommand.part(stream, "settings").text(limit.key());
         if (value >= (before == null ? Units.NONE : (Long) limit.read(before))) {
@@ -100,13 +100,13 @@ final class LimitWarning {
         return events.isEmpty() ? "" : verb + events + rest;
     }
 
-    /** Their number in words; empty if there are none. */
+    /** Returns the number of events before a time, as text; empty if there are none. */
     private String eventsBefore(long ms) {
         String events = ms <= 0 ? "0 events" : EraseCommand.countBefore(client, name, Instant.ofEpochMilli(ms));
         return events.equals("0 events") ? "" : events;
     }
 
-    /** Whole files go, and never the newest. The server doesn't show their sizes, so this is an estimate. */
+    /** Estimates the effect of a size limit. Pruning removes whole files, but never the newest, and the server doesn't show their sizes. */
     private String bySize(long bytesMax) {
         JsonFields seam = StreamsCommand.part(stream, "seam");
         long bytes = seam.number("archive_bytes", 0);

@@ -82,7 +82,7 @@ public final class Main {
         return named ? args : Stream.concat(Stream.of("serve"), Stream.of(args)).toArray(String[]::new);
     }
 
-    /** Makes the commands, or only the one that is named: each takes a while to make. */
+    /** Builds all commands, or only the named one, because each takes a while to build. */
     private static CommandLine commandLine(String named, Terminal terminal) {
         CommandLine line = new CommandLine(new Main());
         Map<String, Supplier<CommandLine>> commands = commands(terminal);

@@ -4,7 +4,7 @@ import dev.tidemark.server.ServerClasses;
 import java.io.IOException;
 import java.nio.file.Path;
 
-/** Prepares the server's classes where {@code bin/tidemark} asks for that: at once for {@code --prepare}, or after a server's start. */
+/** Writes the JVM's archive of the server's classes if {@code bin/tidemark} asks for that: at once for {@code --prepare}, or after a server's start. */
 final class PrepareClasses {
     /** The launcher sets this property to the archive's path if the archive is missing, and may be written. */
     private static final String WANTED = "tidemark.classes";

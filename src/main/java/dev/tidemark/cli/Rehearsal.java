@@ -13,16 +13,16 @@ import java.net.Socket;
 import java.nio.charset.StandardCharsets;
 
 /**
- * Runs the commands of every day once, against answers of its own. {@code bin/tidemark} lets the JVM keep the classes that this loads, so
- * that later commands start in half the time. That cache fits one jar and one Java, so no package can bring it along. The JVM's own
- * ways don't do: {@code AutoCreateSharedArchive} needs Java 19, and {@code ArchiveClassesAtExit} leaves out picocli's old class files.
+ * A training run of the everyday commands, against a built-in fake server. {@code bin/tidemark} lets the JVM cache the classes that this run loads, so that
+ * later commands start in half the time. That cache fits only one jar and one Java, so no package can ship it. The JVM's own options don't work here: {@code
+ * AutoCreateSharedArchive} needs Java 19, and {@code ArchiveClassesAtExit} leaves out picocli's old class files.
  */
 final class Rehearsal {
     private static final String EVENTS = """
             {"id":"EVT1","cursor":"c","at":1764440000123,"time":1764440000123,"data":{"a":1}}
             {"type":"end","cursor":"c","complete":true}
             """;
-    /** The answers to an append and to a list of streams, in one. */
+    /** One body that serves as the response to both an append and a list of streams. */
     private static final String JSON = """
             {"count":1,"first":"EVT1","last":"EVT1","cursor":"c","streams":[{"stream":"s","live_events":1}],"next":null}
             """;

@@ -29,7 +29,7 @@ import java.util.concurrent.TimeUnit;
  * The training run for {@link ServerClasses}: starts a server on a scratch directory, makes the usual requests, and does so again on the
  * stored streams. The JVM records the classes that this loads.
  */
-@SuppressWarnings({"UnusedVariable", "try"}) // only the loaded classes count
+@SuppressWarnings({"UnusedVariable", "try"}) // only the loaded classes matter
 final class ServerTraining {
     private static final List<NewEvent> EVENTS = Collections.nCopies(100, NewEvent.json("{\"a\":1}"));
     private static final long EVENT_WAIT_SECONDS = 10;

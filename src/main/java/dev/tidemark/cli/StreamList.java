@@ -17,7 +17,7 @@ final class StreamList {
 
     /**
      * @param streams the streams to be listed, as the server describes them
-     * @param withTotal true for a last column with the number of appended events. Scripts count on the other columns alone
+     * @param withTotal true for a last column with the number of appended events. Scripts rely on the other columns alone
      */
     StreamList(long nowMs, List<JsonFields> streams, boolean withTotal) {
         this.withTotal = withTotal;
@@ -65,7 +65,7 @@ final class StreamList {
                 + (unknown == 0 ? "" : "; the size of " + unknown + " isn't known now") + "\n";
     }
 
-    /** A remark behind the columns of a spread stream. */
+    /** A remark after the columns of a spread stream. */
     private static String spread(JsonFields stream) {
         return !stream.has("spread")
                 ? ""
@@ -90,7 +90,7 @@ final class StreamList {
         return String.format(Locale.ROOT, unit == 0 || number >= 100 ? "%.0f %s" : "%.1f %s", number, UNITS.get(unit));
     }
 
-    /** Id of the newest event. The tail is no event if the stream ends with a loss. */
+    /** Id of the newest event. The tail isn't an event if the stream ends with a loss. */
     private static String newest(JsonFields stream) {
         String tail = stream.text("tail", "");
         return stream.objects("losses").stream()
@@ -125,8 +125,8 @@ final class StreamList {
     }
 
     /**
-     * Events a second, as the live log shows it: it holds the newest events, by default those of the last hour. Of an adopted stream it only
-     * shows those that aren't archived yet, which tell no rate.
+     * Estimates the events per second from the live log, which holds the newest events, by default those of the last hour. An adopted stream has no rate,
+     * because its live log counts only the events that aren't archived yet.
      */
     private String rate(JsonFields stream) {
         long sinceMs = sinceMs(stream, stream.text("first_live", ""));

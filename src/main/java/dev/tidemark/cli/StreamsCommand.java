@@ -119,7 +119,7 @@ final class StreamsCommand implements Runnable {
             try {
                 JsonFields page = JsonFields.of(answer);
                 if (page.has("missing_shards")) {
-                    // A backup would take the missing streams for deleted.
+                    // A backup would treat the missing streams as deleted.
                     throw CommandFailure.refused(
                             "the list of streams isn't complete, because a part of the cluster has no node now; try again");
                 }
@@ -215,7 +215,7 @@ final class StreamsCommand implements Runnable {
         print(stream + ": " + Problem.visible(String.join(" ", changes)) + "\n");
     }
 
-    /** Names the events that the settings remove, and asks if a person is there. */
+    /** Warns of the events that the settings remove, and asks for confirmation on a terminal. */
     private void announce(TidemarkClient client, String name, Map<String, @Nullable Object> settings, boolean yes) {
         List<String> warnings = LimitWarning.of(client, name, settings, System.currentTimeMillis());
         warnings.forEach(warning -> terminal.note(name + ": " + warning));
@@ -245,7 +245,7 @@ final class StreamsCommand implements Runnable {
         print(stream + (finish.duplicate() ? ": finished already\n" : ": finished\n"));
     }
 
-    /** A mistyped name must not create a stream. A token that may only write can't check that. */
+    /** Fails unless the stream exists, so that a mistyped name creates no stream. The check is skipped for a token that may only write. */
     private static void mustExist(TidemarkClient client, String stream) {
         try {
             var unused = one(client, stream);
@@ -273,7 +273,7 @@ final class StreamsCommand implements Runnable {
         }
     }
 
-    /** A name that ends like a prefix would get the advice for readers, to create a collection. */
+    /** Deletes a stream. A missing name that ends like a prefix gets its own error, because the usual hint to create a collection is meant for readers. */
     private static byte[] deleteOne(TidemarkClient client, String name) {
         try {
             return call(client, "DELETE", Map.of(), "streams", name);

@@ -151,7 +151,7 @@ final class TokenCommand implements Runnable {
         }
     }
 
-    /** Beginnings of stream names; all names begin with nothing. */
+    /** Describes a list of prefixes. The empty prefix stands for all streams. */
     private static String names(Collection<String> beginnings) {
         return beginnings.contains("") ? "all streams" : beginnings.toString();
     }
@@ -174,7 +174,7 @@ final class TokenCommand implements Runnable {
         }
     }
 
-    /** The message of a file system's error is only a path; its class tells what went wrong. */
+    /** Describes an I/O error. A file system error's message is only a path, so its class is included. */
     private static String reason(@Nullable IOException failure) {
         return failure == null || failure instanceof FileSystemException
                 ? String.valueOf(failure)

@@ -191,7 +191,7 @@ final class VerifyCommand implements Callable<Integer> {
         }
     }
 
-    /** Checks a backup, a server's tier or a shard's. Returns false if that lacks what was asked for. */
+    /** Checks a backup, or the tier of a server or shard. Returns false if the store lacks the requested streams. */
     private boolean backup(ObjectStore store) throws IOException {
         BackupRun.warning(store).ifPresent(terminal::note);
         BackupCheck check = new BackupCheck(store);
@@ -218,7 +218,7 @@ final class VerifyCommand implements Callable<Integer> {
         Generation generation = backedUp.stream().generation();
         begin(backedUp.stream().name(), backedUp.member() < 0 ? inShard : " (member " + backedUp.member() + ")");
         if (!inShard.isEmpty() && backedUp.member() > 0) {
-            streams--; // its head counts for the stream
+            streams--; // only its head counts as a stream
         }
         backedUp.damage().forEach(what -> finding(true, "damage", null, null, what));
         end(
@@ -295,7 +295,7 @@ final class VerifyCommand implements Callable<Integer> {
                 end.number("compared", 0));
     }
 
-    // ---- output: a line for each finding, a summary of each stream, and progress if somebody watches
+    // ---- output: a line for each finding, a summary of each stream, and progress on a terminal
 
     private void begin(StreamName name, String part) {
         checked = name + part;

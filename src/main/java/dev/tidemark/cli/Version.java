@@ -8,7 +8,7 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import picocli.CommandLine.IVersionProvider;
 
-/** The line of {@code --version}: the version in the jar's manifest, and the commit that the build has noted beside this class. */
+/** The line of {@code --version}: the version in the jar's manifest, and the commit that the build has recorded beside this class. */
 final class Version implements IVersionProvider {
     private static final Pattern COMMIT = Pattern.compile("([0-9a-f]{8})[0-9a-f]*(-dirty)?");
 

@@ -1,4 +1,4 @@
-/** Commands for people. */
+/** The command line: its entry point, and the commands that run and manage servers, streams and groups. */
 @NullMarked
 @CheckReturnValue
 package dev.tidemark.cli;

@@ -23,7 +23,7 @@ import picocli.CommandLine.Parameters;
                     + " (--retry-for forever)."
         })
 public final class AppendCommand extends StreamCommand {
-    /** Longest wait for an answer. The server always answers within ten seconds; the rest is for slow networks. */
+    /** Longest wait for a response. The server always responds within ten seconds; the rest is for slow networks. */
     static final Duration ANSWER_WITHIN = Duration.ofSeconds(20);
 
     @Option(names = "--envelopes", description = "A line is an envelope: {\"data\": …, \"time\": …, …}.")

@@ -25,18 +25,17 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Sends the lines of an input in batches, each only after the one before was acknowledged. Each run is a producer of its own, so a batch
- * that got no answer can be sent again, and is still stored once. If nobody knows in the end whether a batch was stored, the run stops and
- * names the lines in question.
+ * Sends the lines of an input in batches, each only after the previous one was acknowledged. Each run is a producer of its own, so a batch that got no response
+ * can be sent again, and is still stored once. If a batch's outcome stays unknown, the run stops and names the lines in question.
  *
- * <p>One thread; {@link #report} and {@link #isAway} may be called by another.
+ * <p>Used by one thread; {@link #report} and {@link #isAway} may be called by another.
  */
 public final class AppendRun {
     static final int BATCH_LINES_MAX = 1_000;
     static final int BATCH_BYTES_MAX = 1 << 20;
     /** Extra time for a try that begins just before the end. If such a try were cut short, its outcome would stay unknown. */
     private static final Duration LAST_TRY = Duration.ofMinutes(1);
-    /** Shorter outages aren't worth a note. */
+    /** Least duration of an outage that is reported. */
     private static final long OUTAGE_NS = 2_000_000_000L;
 
     private static final long REFUSED_PAUSE_MS = 2_000;
@@ -63,13 +62,13 @@ public final class AppendRun {
     private int batchLinesMax = BATCH_LINES_MAX;
     private long batchBytesMax = BATCH_BYTES_MAX;
     private long begunNs;
-    /** Status of the failure that was told last; -1 if nothing was told since the server last answered. */
+    /** Status of the failure that was reported last; -1 if none was reported since the last stored batch. */
     private int notedStatus = -1;
     /** The lines that go with the next batch. */
     private final List<Batch.Line> lines = new ArrayList<>();
 
     private long lineBytes;
-    /** The end of the summary, which tells of the finish. */
+    /** The end of the summary, which reports the finish. */
     private String finished = "";
 
     /** The reason of the finish that follows the input; null for none. Written by any thread. */
@@ -105,7 +104,7 @@ public final class AppendRun {
         return client.producer(stream, "tidemark-append-" + UUID.randomUUID(), 0);
     }
 
-    /** Sets the options of the producer, and of each one that takes its place. */
+    /** Sets the options of the producer, and of each producer that replaces it. */
     void configure(UnaryOperator<Producer> with) {
         options = with;
         producer = with.apply(producer);
@@ -129,12 +128,15 @@ public final class AppendRun {
         return advice;
     }
 
-    /** Counts the events of an earlier run of this process as its own. */
+    /** Continues the counts of an earlier run of this process. */
     void countOnFrom(AppendRun earlier) {
         done = earlier.done;
     }
 
-    /** While on, a batch whose number the server has stored already counts as sent, whatever it held then. For the first lines after a restart. */
+    /**
+     * While this is on, a batch counts as sent if the server has stored its number already, whatever that request held. Used for the first lines after a
+     * restart.
+     */
     void repeating(boolean on) {
         repeating = on;
     }
@@ -168,7 +170,7 @@ public final class AppendRun {
         finish();
     }
 
-    /** The lines before one that ends the run are stored first, so that the outcome doesn't depend on where a batch ends. */
+    /** Applies the step to a line. If that ends the run, the earlier lines are stored first, so that the outcome doesn't depend on where a batch ends. */
     private byte @Nullable [] stepped(LineStep step, long number, byte[] line) {
         try {
             return step.apply(number, line);
@@ -178,7 +180,7 @@ public final class AppendRun {
         }
     }
 
-    /** Puts a line into the next batch. A full batch is sent before. */
+    /** Adds a line to the next batch, and first sends that batch if it is full. */
     void take(long number, byte[] bytes) {
         if (rules.isLeftOut(bytes)) {
             return;
@@ -236,7 +238,7 @@ public final class AppendRun {
         }
     }
 
-    /** True if the batch was refused because it is larger than the server allows. Takes over the server's limit. */
+    /** True if the batch was refused because it is larger than the server allows. Later batches then keep to the server's limit. */
     private boolean learnLimit(TidemarkException refused) {
         String limit = refused.status() == 413 && refused.stored() == Stored.NO ? refused.field("limit") : null;
         String max = refused.field("max");
@@ -254,7 +256,7 @@ public final class AppendRun {
     }
 
     /**
-     * The batch without the lines for which it was refused, as the rules say; no batch if nothing is left.
+     * Returns the batch with its refused lines turned into text or left out, as the rules say; no batch if nothing is left.
      *
      * @throws CommandFailure if bad lines end the run, or if the refusal isn't about lines
      */
@@ -281,7 +283,7 @@ public final class AppendRun {
         return rest.isEmpty() ? List.of() : List.of(new Batch(rest, batch.type()));
     }
 
-    /** Numbers in the input of the lines that the server names. A batch of one line needs no naming. */
+    /** Returns the input's numbers of the lines that the server has refused. In a batch of one line, that line is the refused one. */
     private static Set<Long> refusedLines(TidemarkException refused, Batch batch) {
         if (!ABOUT_LINES.contains(refused.status()) || isAboutCondition(refused) || refused.stored() != Stored.NO) {
             return Set.of();
@@ -365,8 +367,8 @@ public final class AppendRun {
     }
 
     /**
-     * True if the run goes on at the number that the server expects. A server that has lost the last requests, as after a restore, refuses
-     * any higher one. So a run that goes on forever would never store again, and neither would the restart of a followed file.
+     * Continues at the number that the server expects, and returns true if it has done so. A server that has lost the last requests, as after a restore,
+     * refuses any higher number. Without this, a run that retries forever would never store again, and neither would the restart of a followed file.
      */
     private boolean passesLoss(TidemarkException refused) {
         String expected = String.valueOf(refused.field("expected_seq"));
@@ -394,9 +396,9 @@ public final class AppendRun {
         advice.stored(batch);
     }
 
-    // ---- a server that is away
+    // ---- an unreachable server
 
-    /** Tells whether to wait for the server. A server that never answered may be the wrong one. */
+    /** True if the server is worth waiting for. A server that has never responded may be the wrong one. */
     private boolean mayBeTheRightServer(TidemarkException failed) {
         return retry.fromTheStart()
                 || done.events() > 0
@@ -414,8 +416,8 @@ public final class AppendRun {
     }
 
     /**
-     * True for a refusal that somebody can mend at the server, such as a revoked token, in a run that goes on forever. At its beginning a
-     * run fails instead, because its command line is probably wrong.
+     * True if a run that retries forever should wait out this refusal, because an operator can fix it, such as a revoked token. Before its first event a run
+     * fails instead, because its command line is probably wrong.
      */
     private boolean outlasts(TidemarkException refused) {
         return retry.isForever()
@@ -446,12 +448,12 @@ public final class AppendRun {
         return producer.seq();
     }
 
-    /** True while the server doesn't take anything. */
+    /** True while the server is unreachable, or refuses to store. */
     boolean isAway() {
         return away;
     }
 
-    // ---- words
+    // ---- messages
 
     private CommandFailure failure(TidemarkException e, Batch batch) {
         CommandFailure why = CommandFailure.of(e, client.toString(), batch::numberOf);
@@ -462,7 +464,7 @@ public final class AppendRun {
         return ended(new CommandFailure(why.exitCode(), tried + inOurWords(why.message(), e)));
     }
 
-    /** Replaces the server's advice, which speaks of headers and parameters, by one that speaks of options. */
+    /** Replaces the server's hint, which is about headers and parameters, with one about this command's options. */
     private String inOurWords(String message, TidemarkException refused) {
         String theirs = refused.field("hint");
         String ours = refused.field("line") == null ? null : advice.ofRefusal(refused.status());
@@ -470,7 +472,7 @@ public final class AppendRun {
         return (replaces ? message.replace("; " + theirs, "") : message) + (ours == null ? "" : "; " + ours);
     }
 
-    /** The failure that ends the run, with what is stored. */
+    /** Builds the failure that ends the run, with a report of the stored events. */
     CommandFailure ended(CommandFailure why) {
         // The server's remark is about one batch, and would contradict the report of the whole run.
         String cause = why.message().replaceFirst("; nothing was stored$", "");

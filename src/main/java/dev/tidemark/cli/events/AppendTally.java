@@ -4,7 +4,7 @@ import dev.tidemark.client.Appended;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Counts what a run has stored for certain, and puts that into words. Immutable.
+ * Counts what a run has stored for certain, and describes that as text. Immutable.
  *
  * @param texts lines that aren't JSON, and are stored as text although JSON was expected
  * @param notUtf8 lines of text that aren't UTF-8
@@ -32,7 +32,7 @@ record AppendTally(
     /**
      * Names the events that are stored for certain, and those that may be.
      *
-     * @param open the batch whose outcome nobody knows
+     * @param open the batch whose outcome is unknown
      */
     String report(@Nullable Batch open) {
         String sure = "Stored: " + events + " events, up to line " + throughLine + ", last id " + lastId + exceptions();

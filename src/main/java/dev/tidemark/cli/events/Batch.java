@@ -97,7 +97,7 @@ record Batch(List<Line> lines, String type) {
         return body.toByteArray();
     }
 
-    /** The same lines in smaller batches. A line that is larger than the limit goes alone. */
+    /** Splits the lines into smaller batches. A line that is larger than the limit goes alone. */
     List<Batch> split(int linesMax, long bytesMax) {
         List<Batch> parts = new ArrayList<>();
         List<Line> part = new ArrayList<>();

@@ -26,7 +26,7 @@ import picocli.CommandLine.Spec;
             "Ends when the stream is finished, and the group has handled all its events."
         })
 public final class ConsumeCommand extends StreamCommand {
-    /** Time for which the last acknowledgements are tried when the process is stopped, and for the answer to one try. */
+    /** Time for which the last acknowledgements are tried when the process is stopped, and for the response to one try. */
     private static final Duration PATIENCE = Duration.ofSeconds(10);
 
     @Spec

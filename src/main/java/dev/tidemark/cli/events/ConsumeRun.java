@@ -19,8 +19,8 @@ import java.util.concurrent.CompletionException;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Consumes across restarts of the server. If the server isn't there at the first try, the run fails, because the address may be wrong. While
- * the worker runs, its threads use the terminal under this object's lock.
+ * Runs the worker of {@code consume}, across restarts of the server. If the server is unreachable at the first try, the run fails, because the address may be
+ * wrong. While the worker runs, its threads use the terminal under this object's lock.
  */
 final class ConsumeRun implements Handler {
     /** The exit code with which a command makes a dead letter: {@code EX_DATAERR} of sysexits.h. */
@@ -54,7 +54,7 @@ final class ConsumeRun implements Handler {
         this.command = command;
     }
 
-    /** A signal that stops the process lets the event under way finish, and gives the others back. */
+    /** Consumes until the worker ends. A signal that stops the process lets the current event finish, and releases the others. */
     void run(String stream, String group, Consume options) {
         Worker worker = server.consume(stream, group, options, this);
         Thread atStop = new Thread(worker::close, "stopped");
@@ -83,7 +83,7 @@ final class ConsumeRun implements Handler {
         try {
             exitCode = command == null ? print(event) : command.run(event);
         } catch (CommandFailure | Terminal.Closed e) {
-            // This failure isn't the event's, and would make dead letters of all events.
+            // The event didn't cause this failure. Counting it would turn all events into dead letters.
             throw new NotTried(e);
         }
         if (exitCode == REJECTS) {

@@ -42,7 +42,7 @@ final class EndOptions {
     /**
      * The reason of the finish; null for none.
      *
-     * @param inputIsNamed false if a file behind {@code --finish} may be meant as the input. That run would finish the stream without it
+     * @param inputIsNamed false if a file after {@code --finish} may be meant as the input. That run would finish the stream without it
      */
     @Nullable
     String reason(boolean inputIsNamed) {
@@ -57,7 +57,7 @@ final class EndOptions {
         return Arguments.reason(finish);
     }
 
-    /** Gives a producer the lifetimes. */
+    /** Sets the lifetimes on a producer. */
     Producer of(Producer plain) {
         Producer producer = finishAfterIdle == null
                 ? plain

@@ -24,7 +24,7 @@ import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
-/** {@code erase}: counts the events that would go, asks, and erases them. */
+/** {@code erase}: counts the events that would be erased, asks for confirmation, and erases them. */
 @Command(name = "erase", description = "Erase a stream's old events, or one event, for good.")
 public final class EraseCommand extends StreamCommand {
     @Option(names = "--before", paramLabel = "ID", description = "Erase all events before this event id or cursor.")
@@ -53,7 +53,7 @@ public final class EraseCommand extends StreamCommand {
             throw CommandFailure.usage("give exactly one of --before, --to and --id, with a value");
         }
         String name = Arguments.stream(stream);
-        // A server of 0.4.0 would take the floors for the bound.
+        // A server of 0.4.0 would mistake a cursor's floors for the bound.
         String bound = before == null ? bounds.get(0) : Cursor.withoutFloors(before);
         Instant time = to == null ? null : Instant.ofEpochMilli(TimeArgument.parseStartMs("--to", to));
         ReadRange range = time == null
@@ -75,7 +75,7 @@ public final class EraseCommand extends StreamCommand {
         erased.hint().ifPresent(terminal::note);
     }
 
-    /** Shows the event, because the same id may be that of another one in each stream. */
+    /** Shows the beginning of the event, because the same id may belong to another event in another stream. */
     private String existing(TidemarkClient client, String name, String id) {
         try (InputStream payload = client.call("GET", Map.of(), "streams", name, "events", id)) {
             terminal.note("the event begins with: "
@@ -92,7 +92,7 @@ public final class EraseCommand extends StreamCommand {
                 client, name, ReadRange.all().parameter("to", time.toString()).takingGaps(gap -> {}));
     }
 
-    /** Reads only the range's last millisecond, and lets the server count the rest. */
+    /** Counts the events of a range. Reads only its last millisecond, and lets the server count the rest. */
     private static String count(TidemarkClient client, String name, ReadRange range) {
         long lastMs = 0;
         long events = 0;

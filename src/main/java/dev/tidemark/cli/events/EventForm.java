@@ -11,7 +11,7 @@ import java.nio.charset.StandardCharsets;
 
 /** Forms in which an event is printed, without a line end. */
 enum EventForm {
-    /** The event as the server gives it, on one line. */
+    /** The event as the server sends it, on one line. */
     json {
         @Override
         byte[] print(Event event) {
@@ -63,7 +63,10 @@ enum EventForm {
 
     abstract byte[] print(Event event);
 
-    /** The same with the stream: as the first field of JSON, or before a tab. Each line of a payload has it, so none seems to be of another. */
+    /**
+     * Prints an event with its stream's name: as the first field of JSON, or before a tab. Each line of a payload gets the name, so that no line seems to be of
+     * another stream.
+     */
     byte[] print(String stream, Event event) {
         String name = this == json ? "{\"stream\":" + JsonText.quote(stream) + "," : Problem.visible(stream) + "\t";
         byte[] head = name.getBytes(StandardCharsets.UTF_8);
@@ -79,7 +82,7 @@ enum EventForm {
         return lines.toByteArray();
     }
 
-    /** Puts spaces in the place of line breaks, as a read of lines does. JSON has them only between its tokens. */
+    /** Replaces line breaks with spaces, as a read of lines does. JSON has them only between its tokens. */
     private static byte[] onOneLine(byte[] json) {
         for (int i = 0; i < json.length; i++) {
             json[i] = json[i] == '\n' || json[i] == '\r' ? (byte) ' ' : json[i];

@@ -31,7 +31,9 @@ final class EventPrinter {
         this(terminal, form, null);
     }
 
-    /** @param filter null for none. With one, the next event of a range may take long, so none must wait for it in a buffer */
+    /**
+     * @param filter null for none. With one, the next event of a range may take long, so earlier events are flushed before the wait
+     */
     EventPrinter(Terminal terminal, EventForm form, @Nullable String filter) {
         this.terminal = terminal;
         this.form = form;
@@ -49,7 +51,7 @@ final class EventPrinter {
         terminal.note(stream == null ? text : Problem.visible(stream) + ": " + text);
     }
 
-    /** Leaves out the finish of a stream, and prints at most so many other events. */
+    /** Leaves out the finish of a stream, and prints at most this many other events. */
     void omitFinish(long eventsMax) {
         omitsFinish = true;
         printedMax = eventsMax;
@@ -81,7 +83,9 @@ final class EventPrinter {
         explainNoMatch();
     }
 
-    /** Printed events have their payload in {@code data}, which suggests the wrong path. */
+    /**
+     * Prints a hint if a filter with {@code @.data.} has matched nothing. Printed events have their payload in {@code data}, which suggests that wrong path.
+     */
     private void explainNoMatch() {
         if (printed == 0 && filter != null && filter.contains("@.data.")) {
             terminal.note(

@@ -40,10 +40,10 @@ import picocli.CommandLine.Command;
             "A line with 'gap' stands for events that are missing. A last line with 'finish' finishes the copy, too."
         })
 public final class ExportCommand extends StreamCommand {
-    /** The most that the server gives at once. Large events end a page earlier. */
+    /** The most events that the server returns in a page. Large events end a page earlier. */
     private static final String PAGE_EVENTS = "10000";
 
-    /** Tries for a page whose answer breaks off. */
+    /** Tries for a page whose response breaks off. */
     private static final int PAGE_TRIES = 5;
 
     private static final byte[] DATA = ",\"data\":".getBytes(StandardCharsets.US_ASCII);
@@ -194,8 +194,7 @@ public final class ExportCommand extends StreamCommand {
             members.add("\"data\":" + new String(data, StandardCharsets.UTF_8));
             return line(members);
         }
-        // White space around the value, or between its lines, would get lost.
-        // And an import would take a lookalike for a blank or a notice.
+        // Use Base64: white space around the value or between its lines would get lost, and an import would mistake a lookalike for a blank or a notice.
         if (!fields.has("content_type")) {
             members.add("\"content_type\":\"application/json\"");
         }
@@ -203,7 +202,7 @@ public final class ExportCommand extends StreamCommand {
         return line(members);
     }
 
-    /** A member of an envelope. Times are written in RFC 3339, because a Unix time of ten digits would be taken for seconds. */
+    /** A member of an envelope. Times are written in RFC 3339, because a Unix time of ten digits would be read as seconds. */
     private static String member(String name, String json) {
         return "\"" + name + "\":"
                 + (name.equals("time") ? "\"" + Instant.ofEpochMilli(Long.parseLong(json)) + "\"" : json);

@@ -8,7 +8,7 @@ import java.nio.charset.StandardCharsets;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Option;
 
-/** The option {@code --filter} of {@code tail} and {@code read}. The server judges the filter. */
+/** The option {@code --filter} of {@code tail} and {@code read}. The server validates the filter. */
 final class FilterOption {
     @Option(
             names = "--filter",

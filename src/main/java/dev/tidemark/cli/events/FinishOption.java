@@ -39,7 +39,7 @@ final class FinishOption {
             return client.tail(stream, 1).events().stream().anyMatch(Event::isFinish);
         } catch (TidemarkException e) {
             if (e.status() == 404) {
-                // The command itself waits for the stream, or reports it.
+                // The command itself waits for the stream, or reports that it is missing.
                 return false;
             }
             throw e;

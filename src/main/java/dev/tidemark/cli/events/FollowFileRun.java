@@ -40,7 +40,7 @@ final class FollowFileRun {
 
     /**
      * @param path the file to follow; may be missing
-     * @param statePath where the place is kept
+     * @param statePath the file that stores the position
      */
     FollowFileRun(
             TidemarkClient.Builder server,

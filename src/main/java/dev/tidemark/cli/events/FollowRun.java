@@ -19,14 +19,14 @@ import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Follows a stream across restarts of the server. If the server isn't there at the first try, the run fails, because the address may be
- * wrong. While the subscription runs, the terminal belongs to its thread.
+ * Follows a stream across restarts of the server. If the server is unreachable at the first try, the run fails, because the address may be wrong. While the
+ * subscription runs, the terminal belongs to its thread.
  */
 final class FollowRun implements Subscriber {
     private static final String TIDEMARKS = "urn:tidemark:problem:";
     static final long LOOK_EVERY_MS = 500;
 
-    /** Told on the subscription's thread. */
+    /** Receives the failure that ends the subscription, on the subscription's thread. */
     Consumer<TidemarkException> onFailure = why -> {};
 
     private final TidemarkClient server;
@@ -44,11 +44,11 @@ final class FollowRun implements Subscriber {
     }
 
     /**
-     * Prints the events that {@code from} names, and then new ones. Waits for a stream that doesn't exist yet. Ends with the stream's finish, by
-     * {@link Terminal.Closed}, or by a failure.
+     * Prints the events that {@code from} names, and then new ones. Waits for a stream that doesn't exist yet. Ends with the stream's finish, by {@link
+     * Terminal.Closed}, or by a failure.
      *
      * @param earliest the start in a stream that is created meanwhile: all its events are new
-     * @throws CommandFailure if the server refuses, or wasn't there at the first try
+     * @throws CommandFailure if the server refuses, or was unreachable at the first try
      */
     void run(String stream, Follow from, Follow earliest) {
         if (follow(stream, from)) {
@@ -57,9 +57,9 @@ final class FollowRun implements Subscriber {
     }
 
     /**
-     * Prints the newest matches, and then new ones. Otherwise the same as {@link #run(String, Follow, Follow)}.
+     * Prints the newest matches, and then new ones. Otherwise like {@link #run(String, Follow, Follow)}.
      *
-     * @param options gives a subscription the view and the filter of the search
+     * @param options applies the search's view and filter to a subscription
      */
     void run(NewestMatches search, UnaryOperator<Follow> options) {
         Matches matches = find(search);
@@ -78,7 +78,7 @@ final class FollowRun implements Subscriber {
         run(search.stream(), options.apply(Follow.after(found.cursor())), options.apply(Follow.earliest()));
     }
 
-    /** Searches until no part of the stream is away. Returns null if the stream doesn't exist. */
+    /** Searches until all parts of the stream are reachable. Returns null if the stream doesn't exist. */
     private @Nullable Matches find(NewestMatches search) {
         for (; ; Terminal.pause(LOOK_EVERY_MS)) {
             try {
@@ -172,7 +172,7 @@ final class FollowRun implements Subscriber {
         if (!everConnected && !why.type().startsWith(TIDEMARKS)) {
             throw notThere(why);
         }
-        // The renewal of a token is no news. If the new one is refused too, the run ends and says so.
+        // Don't report the renewal of a token. If the new one is refused too, the run ends and says so.
         if (why.status() != 401) {
             noteLoss(why.status() > 0 ? said(why) : why.detail());
         }

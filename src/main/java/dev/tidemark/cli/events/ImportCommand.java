@@ -76,7 +76,7 @@ public final class ImportCommand extends StreamCommand {
         AppendRun run = new AppendRun(
                 server.builder().answerWithin(AppendCommand.ANSWER_WITHIN), name, rules, Retry.parse(null), terminal);
         if (byTime && !input.isPipe()) {
-            // A history that is stored up to a line out of order can't be completed from the sorted file.
+            // Check the whole file first. If a history were stored up to a line that is out of order, the sorted file couldn't complete it.
             TimeIds trial = timeIds();
             input.check(
                     run,

@@ -18,8 +18,8 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Tells the user when an input is something else than the command line says: as the end of a refusal, or as a note if the lines were stored
- * all the same. Each note is given once. One thread.
+ * Advises the user when an input isn't in the format that the command line says: at the end of a refusal, or as a note if the lines were stored anyway. Each
+ * note is printed once. Not thread-safe.
  */
 final class InputAdvice {
     private static final long OLD_MS = 3_600_000;
@@ -38,7 +38,7 @@ final class InputAdvice {
     private final byte[] head = new byte[OtherFormat.HEAD_BYTES_MAX];
 
     private int headLength;
-    /** Length of the head at the last look at it. */
+    /** Length of the head when its format was last checked. */
     private int seenLength;
 
     private long lines;
@@ -53,7 +53,7 @@ final class InputAdvice {
         saved = encoding;
     }
 
-    /** Looks at a line that isn't left out. */
+    /** Records a line that isn't left out. */
     void see(byte[] line) {
         if (lines++ == 0) {
             startsWithArray =
@@ -67,7 +67,7 @@ final class InputAdvice {
         }
     }
 
-    /** Gives the notes for a batch that was stored. */
+    /** Prints the notes for a batch that was stored. */
     void stored(Batch batch) {
         if (batch.notUtf8() > 0) {
             note("encoding", "some lines aren't UTF-8, and are stored as their bytes; " + JsonScanner.TO_UTF_8);
@@ -84,7 +84,7 @@ final class InputAdvice {
         }
     }
 
-    /** Gives the notes that need all of the input. */
+    /** Prints the notes that need all of the input. */
     void ended() {
         if (startsWithArray && !rules.allText() && (lines == 1 || head[1] == '{')) {
             note("format", "each array was stored as one event; " + ARRAY);
@@ -96,7 +96,7 @@ final class InputAdvice {
         }
     }
 
-    /** The way out of a refusal; null if none is known. */
+    /** Returns advice for a refusal; null if there is none. */
     @Nullable
     String ofRefusal(int status) {
         if (status == 413) {

@@ -7,11 +7,11 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Takes in the output of the program in front while the server is slow or away. One thread fills the buffer, and one reads it as a stream.
- * When the buffer is full, nothing more is taken: the pipe fills, and the program in front waits.
+ * Buffers the output of the upstream program in a pipe, while the server is slow or unreachable. One thread fills the buffer, and one reads it as a stream.
+ * When the buffer is full, reading stops: the pipe fills, and the upstream program waits.
  */
 final class InputBuffer extends BlockInput {
-    /** Thrown to the reading thread after {@link #stop}, when everything that was taken in is read. */
+    /** Thrown to the reading thread after {@link #stop}, when all buffered bytes are read. */
     static final class Stopped extends IOException {
         private static final long serialVersionUID = 1L;
     }
@@ -44,7 +44,7 @@ final class InputBuffer extends BlockInput {
         this.ring = new byte[Math.min(bytesMax, FIRST_BYTES)];
     }
 
-    /** Begins to take in, on a thread of its own. */
+    /** Starts filling the buffer, on a thread of its own. */
     InputBuffer start() {
         Thread filling = new Thread(this::fill, "input");
         filling.setDaemon(true);
@@ -69,7 +69,7 @@ final class InputBuffer extends BlockInput {
         }
     }
 
-    /** Puts all of it into the ring, a piece at a time if there isn't room for all. */
+    /** Puts the bytes into the ring, a piece at a time if there isn't room for all. */
     private void put(byte[] bytes, int length) {
         int at = 0;
         while (at < length) {
@@ -113,7 +113,7 @@ final class InputBuffer extends BlockInput {
         }
     }
 
-    /** Waits for a change, at most so long; 0 waits without end. */
+    /** Waits for a change, at most this long; 0 waits without end. */
     @SuppressWarnings("WaitNotInLoop") // the callers loop
     private synchronized void pause(long ms) {
         try {
@@ -156,12 +156,12 @@ final class InputBuffer extends BlockInput {
         return count;
     }
 
-    /** Number of line ends that were taken in so far. */
+    /** Number of line ends that were buffered so far. */
     synchronized long lines() {
         return lines;
     }
 
-    /** Ends the stream behind what was taken in, without waiting for the end of the input. Any thread. */
+    /** Ends the stream after the buffered bytes, without waiting for the end of the input. Any thread. */
     synchronized void stop() {
         stopped = true;
         notifyAll();

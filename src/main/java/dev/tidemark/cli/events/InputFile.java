@@ -14,7 +14,7 @@ import java.nio.file.Path;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
-/** The input that a command names: a file, a named pipe, or the standard input. Hands it to a run, and tells the outcome. */
+/** The input that a command names: a file, a named pipe, or the standard input. Passes the input to a run, and prints the outcome. */
 final class InputFile {
     static final String STANDARD_INPUT = "-";
     static final String BUFFER = "64MiB";
@@ -31,7 +31,7 @@ final class InputFile {
         this.terminal = terminal;
     }
 
-    /** True if the input can be read only once, and a program in front may be waiting. */
+    /** True if the input can be read only once, and an upstream program may be waiting. */
     boolean isPipe() {
         return name.equals(STANDARD_INPUT) || (Files.exists(path(name)) && !Files.isRegularFile(path(name)));
     }
@@ -53,8 +53,8 @@ final class InputFile {
     /**
      * Sends the lines.
      *
-     * @param bufferBytes how much of a pipe to take in while the server is away
-     * @param outcome gives the line that is printed at the end
+     * @param bufferBytes how much of a pipe to buffer while the server is unreachable
+     * @param outcome supplies the line that is printed at the end
      */
     void sendLines(AppendRun run, int bufferBytes, LineStep step, Supplier<String> outcome) {
         try (InputStream raw = open()) {
@@ -96,7 +96,7 @@ final class InputFile {
         terminal.flush();
     }
 
-    /** Not {@code Files.newInputStream}, whose stream asks a pipe for its position and fails. */
+    /** Opens the input. Doesn't use {@code Files.newInputStream}, whose stream asks a pipe for its position and fails. */
     private InputStream open() throws IOException {
         if (name.equals(STANDARD_INPUT)) {
             return terminal.in();
@@ -133,7 +133,7 @@ final class InputFile {
     }
 
     /**
-     * Size of the buffer for a pipe. At most a quarter of the heap, because a buffer that grows is there twice for a moment.
+     * Size of the buffer for a pipe. At most a quarter of the heap, because a growing buffer exists twice for a moment.
      *
      * @param option the value of {@code --buffer}; null for the default
      */

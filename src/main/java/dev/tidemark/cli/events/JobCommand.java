@@ -85,7 +85,7 @@ final class JobCommand {
     }
 
     private int await(Process process, byte[] payload) throws InterruptedException {
-        // A write to a full pipe can't be interrupted.
+        // Write on another thread, because a write to a full pipe can't be interrupted.
         Thread feeder = new Thread(() -> feed(process, payload), "job input");
         feeder.setDaemon(true);
         feeder.start();

@@ -8,7 +8,7 @@ import dev.tidemark.event.json.JsonScanner;
  * @param type content type of lines that aren't text, {@link Batch#JSON_LINES} or {@link Batch#ENVELOPES}
  * @param allText true if each line is text, whatever it holds
  * @param badLines treatment of the lines that can't be stored as they are
- * @param split true if the lines are the elements of the input, and are called so
+ * @param split true if the lines are the elements of the input, and messages call them elements
  */
 public record LineRules(String type, boolean allText, BadLines badLines, boolean split) {
 
@@ -17,7 +17,7 @@ public record LineRules(String type, boolean allText, BadLines badLines, boolean
         return !allText && new JsonScanner(line).space(0, line.length) == line.length;
     }
 
-    /** True if the line can't be stored as it is. Under {@link BadLines#fail} only the server decides, because that names the place. */
+    /** True if the line can't be stored as it is. Under {@link BadLines#fail} only the server decides, because its error names the position. */
     boolean isBad(byte[] line) {
         return !allText && badLines != BadLines.fail && !new JsonScanner(line).isOneValue(0, line.length);
     }

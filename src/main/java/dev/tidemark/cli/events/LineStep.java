@@ -3,7 +3,7 @@ package dev.tidemark.cli.events;
 import dev.tidemark.cli.terminal.CommandFailure;
 import org.jspecify.annotations.Nullable;
 
-/** A step that each line of an input takes before it is sent. */
+/** A transformation of each line of an input, before the line is sent. */
 @FunctionalInterface
 public interface LineStep {
     LineStep NONE = (number, line) -> line;

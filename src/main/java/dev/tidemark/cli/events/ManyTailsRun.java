@@ -14,7 +14,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.stream.Stream;
 
-/** {@code tail} for several streams. One stream's failure is noted, and fails the command after the others have ended. */
+/** {@code tail} for several streams. One stream's failure is printed as a note, and fails the command after the others have ended. */
 final class ManyTailsRun {
     private static final int FOLLOWED_MAX = 1_000;
 
@@ -47,7 +47,7 @@ final class ManyTailsRun {
         checkFailures();
     }
 
-    /** While the subscriptions run, the terminal belongs to their thread. */
+    /** Follows several streams on one connection. While the subscriptions run, the terminal belongs to their thread. */
     void follow(TidemarkClient client, List<String> streams, Follow from, WaitLimit waitLimit) {
         if (streams.size() > FOLLOWED_MAX) {
             throw CommandFailure.usage(

@@ -13,16 +13,16 @@ import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.List;
 
-/** Finds the newest events that match, however far back they lie. Goes on where the server's tail has stopped. */
+/** Finds the newest events that match, however far back they lie. Continues where the server's tail has stopped. */
 record NewestMatches(String stream, int n, View view, String filter) {
     /** Most bytes of older matches that are held. They come newest first, so none can be printed before the search ends. */
     static final int HELD_MIB_MAX = 64;
 
     /**
-     * Searches until it has {@code n} matches, or the stream's start. The result's cursor is the stream's end when the search began. The
-     * result has a {@code next} only if the matches are too large to hold.
+     * Searches until it has {@code n} matches, or the stream's start. The result's cursor is the stream's end when the search began. The result has a {@code
+     * next} only if the matches are too large to hold.
      *
-     * @param answered runs when the server has answered for the first time
+     * @param answered runs when the server has responded for the first time
      */
     Matches find(TidemarkClient client, Runnable answered) {
         Matches newest = client.search(stream, n, view, filter);

@@ -6,10 +6,10 @@ import java.time.Duration;
 import org.jspecify.annotations.Nullable;
 
 /**
- * How long a run waits for a server that is away.
+ * How long a run waits for an unreachable server.
  *
  * @param time time after which no further try of a batch begins
- * @param fromTheStart true to wait also for a server that never answered, although its address may be wrong
+ * @param fromTheStart true to wait also for a server that has never responded, although its address may be wrong
  */
 public record Retry(Duration time, boolean fromTheStart) {
     static final String FOREVER = "forever";

@@ -16,7 +16,7 @@ import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
-/** The place where reading starts: options of {@code tail} and {@code read}. */
+/** The options of {@code tail} and {@code read} that say where reading starts. */
 final class StartOptions {
     @Option(names = "--after", paramLabel = "CURSOR", description = "Start after this cursor or event id.")
     private @Nullable String after;
@@ -70,7 +70,7 @@ final class StartOptions {
         return after != null || from != null;
     }
 
-    /** The part of a range that begins here. */
+    /** Narrows a range to begin at this start. */
     ReadRange of(ReadRange range, TimeCheck check) {
         ReadRange behind = range.parameter("after", after);
         return from == null
@@ -98,7 +98,7 @@ final class StartOptions {
         });
     }
 
-    /** Subscriptions begin at events, so this looks for the last one before the time. */
+    /** Returns the start of a subscription at a time. Subscriptions begin at events, so this finds the last event before that time. */
     private static Follow at(TidemarkClient client, String stream, long ms) {
         ReadRange before = ReadRange.all()
                 .parameter("to", TimeArgument.parameter(ms))

@@ -7,13 +7,13 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Ends an append when the process is stopped, for example by Ctrl-C. In a pipe, the program in front is usually stopped too, and its last
- * lines are still on their way. So the run goes on for a moment, and then tells what is stored.
+ * Ends an append when the process is stopped, for example by Ctrl-C. In a pipe, the upstream program is usually stopped too, and its last lines are still on
+ * their way. So the run continues for a moment, and then reports what is stored.
  */
 final class StopSignal {
     /** Time for the input to end by itself. */
     private static final long END_MS = 500;
-    /** Time to send what was taken in. */
+    /** Time to send the buffered input. */
     private static final long SEND_MS = 10_000;
 
     private static final long STEP_MS = 100;
@@ -37,7 +37,7 @@ final class StopSignal {
         this.terminal = terminal;
     }
 
-    /** Runs {@code sending}, which also tells its outcome. Both may have to happen while the process is being stopped. */
+    /** Runs {@code sending}, which also prints its outcome. Both may have to happen while the process is being stopped. */
     void during(Sending sending) throws IOException {
         Thread atStop = new Thread(this::stop, "stopped");
         Runtime.getRuntime().addShutdownHook(atStop);
@@ -60,14 +60,14 @@ final class StopSignal {
     }
 
     private void stop() {
-        // The input is cut short, also if the program in front closes it.
+        // Don't finish the stream: the input is cut short, even if the upstream program closes it.
         run.finishWith(null);
         long left = 0;
         if (piped != null && !hasEnded(END_MS)) {
             piped.stop();
             long endNs = System.nanoTime() + SEND_MS * 1_000_000;
             while (!hasEnded(STEP_MS) && !run.isAway() && System.nanoTime() < endNs) {
-                // the run goes on
+                // the run continues
             }
             left = piped.lines() - run.throughLine();
         }

@@ -51,7 +51,7 @@ final class TimeCheck {
         try {
             seam = client.seam(stream);
         } catch (TidemarkException e) {
-            return; // the read itself tells what is wrong
+            return; // the read itself reports the error
         }
         Position first = position(seam, seam.earliest());
         Position last = position(seam, seam.tail());

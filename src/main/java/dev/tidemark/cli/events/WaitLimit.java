@@ -16,14 +16,14 @@ final class WaitLimit {
             description = "Wait so long for a stream that doesn't exist, such as 30s, and then fail.")
     private @Nullable Duration time;
 
-    /** Null for no limit. */
+    /** The longest wait; null for no limit. */
     @Nullable
     Duration time() {
         return time;
     }
 
     /**
-     * Waits until the next look for the stream.
+     * Waits until the next poll for the stream.
      *
      * @throws CommandFailure if the time since {@code beganNs} has reached the limit
      */

@@ -7,7 +7,7 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * The parts of an export that tell of the original stream, and that no other stream can store.
+ * The parts of an export that describe the original stream, and that no other stream can store.
  *
  * <pre>
  * {"redis_id":"5-1","data":{"n":"1"}}                            the id of an adopted event, as the envelope's first member
@@ -39,7 +39,7 @@ public final class ExportNotes {
         return new JsonScanner(line).space(0, line.length) == line.length || isGap(line);
     }
 
-    /** The envelope as the server takes it. */
+    /** Removes {@code redis_id} from an envelope, because the server doesn't accept that member. */
     public static byte[] withoutRedisId(byte[] line) {
         Matcher member = WITH_REDIS_ID.matcher(start(line));
         if (!member.lookingAt()) {

@@ -21,8 +21,8 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The lines of an import as they are sent. Passes over the events that the stream has already, so that an import can be run again, and ends
- * the run at an event that the stream has in another form. One thread.
+ * Prepares the lines of an import for sending. Skips the events that the stream has already, so that an import can be run again, and ends the run at an event
+ * that the stream has in another form. Not thread-safe.
  */
 public final class ImportLines {
     private static final long NO_TIME = dev.tidemark.event.Event.NO_TIME;
@@ -30,7 +30,7 @@ public final class ImportLines {
     private final StoredEvents stored;
     private final boolean continues;
     private final @Nullable TimeIds byTime;
-    /** True until a line lies behind all that the stream has. */
+    /** True until a line lies after all of the stream's events. */
     private boolean comparing;
 
     private long passed;
@@ -68,7 +68,7 @@ public final class ImportLines {
         return event == null || unlessStored(number, event) != null ? line : null;
     }
 
-    /** Null for a line that is no envelope. The server refuses that line, and names the place. */
+    /** Parses an envelope. Returns null for any other line, which the server then refuses with the position of the error. */
     private static @Nullable NewEvent parsedOrNull(byte[] line) {
         try {
             return new EnvelopeReader(line, new JsonScanner(line), NO_TIME).read(0, line.length, 1);
@@ -77,7 +77,7 @@ public final class ImportLines {
         }
     }
 
-    /** The event, unless the stream has it. */
+    /** Returns the event, or null if the stream has it already. */
     private @Nullable NewEvent unlessStored(long number, NewEvent event) {
         EventId id = event.importId();
         if (!comparing || (id != null && id.compareTo(newest()) > 0)) {
@@ -104,7 +104,10 @@ public final class ImportLines {
         return null;
     }
 
-    /** The first line may share its millisecond with the end of an input that was imported before, so its id is looked for. */
+    /**
+     * Handles the first line of an import by time. That line may share its millisecond with the end of an earlier input, so its id is searched among the stored
+     * events.
+     */
     private @Nullable NewEvent firstByTime(long number, NewEvent event, TimeIds ids) {
         if (event.time() > newest().ms()) {
             return lastCompared(event);
@@ -120,7 +123,7 @@ public final class ImportLines {
         return ids.renumbered(unknownStart(number, event), newest(), true);
     }
 
-    /** Looks for a first line among the events with ids in a range of time, and passes over it if it is there. */
+    /** Searches the stored events with ids in a range of time for a first line, and counts the line as skipped if it is found. */
     private @Nullable Event find(NewEvent event, long fromMs, long throughMs) {
         for (Event there = stored.next(fromMs); there != null && there.at() <= throughMs; there = stored.next(fromMs)) {
             if (StoredEvents.difference(there, event) == null) {
@@ -133,8 +136,8 @@ public final class ImportLines {
     }
 
     /**
-     * A first line that the stream doesn't have. If the stream has other events of its time, the input may continue the one before, or
-     * be that one in a corrected form. Only the user knows, and a wrong guess would store events twice.
+     * Handles a first line that the stream doesn't have. If the stream has other events of its time, the input may continue the one before, or be that one in a
+     * corrected form. Only the user knows, and a wrong guess would store events twice.
      */
     private NewEvent unknownStart(long number, NewEvent event) {
         if (metItsTime && !continues) {

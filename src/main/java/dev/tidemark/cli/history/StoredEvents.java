@@ -16,7 +16,7 @@ import java.time.Instant;
 import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 
-/** The events that a stream had when an import began, read once from the oldest that the import asks for. One thread. */
+/** The events that a stream had when an import began, read once from the oldest that the import asks for. Not thread-safe. */
 public final class StoredEvents implements AutoCloseable {
     private final TidemarkClient client;
     private final String stream;
@@ -81,7 +81,7 @@ public final class StoredEvents implements AutoCloseable {
         return stored.time().orElse(dev.tidemark.event.Event.NO_TIME) == line.time() ? null : "time";
     }
 
-    /** JSON as a read of lines gives it: without white space around it, and with spaces for line breaks. */
+    /** JSON as a read of lines returns it: without white space around it, and with spaces for line breaks. */
     private static byte[] asRead(byte[] json) {
         JsonScanner scanner = new JsonScanner(json);
         int start = scanner.space(0, json.length);

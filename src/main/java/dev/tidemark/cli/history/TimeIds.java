@@ -21,8 +21,8 @@ import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Gives the lines of a history ids from their own times. Events of one millisecond are numbered in the order of their lines, so the same
- * input always gets the same ids. One thread.
+ * Assigns ids to the lines of a history, from their own times. Events of one millisecond are numbered in the order of their lines, so the same input always
+ * gets the same ids. Not thread-safe.
  */
 public final class TimeIds {
     /** Room for a clock that runs ahead of the server's. The server decides about the rest. */
@@ -64,7 +64,7 @@ public final class TimeIds {
                 event, event.time() == last.ms() ? last : new Position(event.time(), 0), event.time() == last.ms());
     }
 
-    /** Gives the event that {@link #next} returned last another id in its millisecond. The following ids go on from there. */
+    /** Assigns another id in the same millisecond to the event that {@link #next} returned last. The following ids continue from there. */
     NewEvent renumbered(NewEvent event, EventId id, boolean behindIt) {
         return numbered(event, id.position(), behindIt);
     }

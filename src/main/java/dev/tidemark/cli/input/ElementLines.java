@@ -7,8 +7,8 @@ import java.io.InputStream;
 import java.util.Arrays;
 
 /**
- * Turns JSON values in any layout into lines: one for each element of an array at the top, and one for each other value. Holds one element
- * at a time, so an array may have any size. JSON that is wrong or cut off ends it with an {@link IOException}. One thread.
+ * Turns JSON values in any layout into lines: one for each element of an array at the top, and one for each other value. Holds one element at a time, so an
+ * array may have any size. JSON that is wrong or cut off ends the stream with an {@link IOException}. Not thread-safe.
  */
 final class ElementLines extends BlockInput {
     private static final int END = -1;

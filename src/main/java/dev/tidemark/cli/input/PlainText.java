@@ -7,8 +7,8 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A stream of text as UTF-8, by the rules of {@link TextEncoding}. Never waits for more bytes than the next character needs, so the lines
- * of a sender that pauses arrive at once. One thread.
+ * A stream of text as UTF-8, by the rules of {@link TextEncoding}. Never waits for more bytes than the next character needs, so the lines of a sender that
+ * pauses arrive at once. Not thread-safe.
  */
 public final class PlainText extends BlockInput {
     private static final int BUFFER_BYTES = 64 << 10;

@@ -4,7 +4,7 @@ import dev.tidemark.event.text.TextEncoding;
 import java.io.IOException;
 import java.io.InputStream;
 
-/** A file or a pipe as lines of UTF-8: unpacked, decoded, and split into elements if that is asked for. One thread. */
+/** A file or a pipe as lines of UTF-8: unpacked, decoded, and split into elements if that is asked for. Not thread-safe. */
 public final class TextInput extends BlockInput {
     /** Longest line, and longest element. */
     public static final int LINE_BYTES_MAX = 64 << 20;
@@ -13,7 +13,9 @@ public final class TextInput extends BlockInput {
     private final InputStream lines;
     private final boolean pauses;
 
-    /** @param pauses false for a file, whose next bytes are always there */
+    /**
+     * @param pauses false for a file, whose next bytes are always available
+     */
     public TextInput(InputStream raw, boolean split, boolean pauses) {
         super(raw);
         text = new PlainText(new Unpacked(raw));

@@ -13,8 +13,8 @@ import java.util.zip.ZipException;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The bytes of an input, unpacked if they are gzip. Other formats that have no lines of text end it with an {@link IOException} that names
- * the format. Nothing is read before the first call. One thread.
+ * The bytes of an input, unpacked if they are gzip. Other formats that have no lines of text end the stream with an {@link IOException} that names the format.
+ * Nothing is read before the first call. Not thread-safe.
  */
 final class Unpacked extends BlockInput {
     private static final int BUFFER_BYTES = 64 << 10;
@@ -60,7 +60,7 @@ final class Unpacked extends BlockInput {
         return whole;
     }
 
-    /** The JDK's reader ends silently before anything that isn't the header of a further member. This one fails there. */
+    /** A gzip reader that fails at trailing bytes. The JDK's reader ends silently before anything that isn't the header of a further member. */
     private static final class WholeGzip extends GZIPInputStream {
         private final LastBytes packed;
 
@@ -78,7 +78,10 @@ final class Unpacked extends BlockInput {
             return count;
         }
 
-        /** A member ends with its unpacked size. Zeros may follow, with which tapes and some programs fill a block. */
+        /**
+         * True if the input ends with the trailer of the last gzip member, which has the unpacked size. Zeros may follow, with which tapes and some programs
+         * fill a block.
+         */
         private boolean endsWithLastMember() throws IOException {
             packed.transferTo(OutputStream.nullOutputStream());
             int size = (int) inf.getBytesWritten();
@@ -112,7 +115,7 @@ final class Unpacked extends BlockInput {
             return count;
         }
 
-        /** The JDK's reader looks for a further member only if this is positive, and a pipe may be empty for a moment. */
+        /** Always positive, because the JDK's reader reads a further member only then, and a pipe may be empty for a moment. */
         @Override
         public int available() {
             return 1;

@@ -1,4 +1,4 @@
-/** Turns files and pipes, as people have them, into lines of UTF-8. */
+/** Turns files and pipes in their usual encodings and packings into lines of UTF-8. */
 @NullMarked
 @CheckReturnValue
 package dev.tidemark.cli.input;

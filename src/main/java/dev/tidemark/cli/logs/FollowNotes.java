@@ -12,9 +12,9 @@ import java.util.function.Consumer;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
-/** Tells the user which other files of a log are read, what is lost, and what can't be known. One thread. */
+/** Prints notes for the user about a followed log: which other files are read, which lines are lost, and which may be. Not thread-safe. */
 final class FollowNotes {
-    /** A state that ends sooner is a step of an ordinary rotation. */
+    /** Least duration of a condition that is reported. A shorter one is a step of an ordinary rotation. */
     private static final long LASTS_NS = 5_000_000_000L;
 
     private static final int TOLD_MAX = 1_000;
@@ -27,7 +27,7 @@ final class FollowNotes {
     private final Lasting denied = new Lasting();
     private @Nullable LogFile named;
 
-    /** Measures how long something has been so. */
+    /** Measures how long a condition has lasted. */
     private static final class Lasting {
         private long sinceNs = Long.MAX_VALUE;
 
@@ -55,7 +55,11 @@ final class FollowNotes {
         }
     }
 
-    /** @param file holds the lines of the last request of the process before, up to {@code end}; null if none does */
+    /**
+     * Reports on the lines that are read again after a restart.
+     *
+     * @param file holds the lines of the previous process's last request, up to {@code end}; null if none does
+     */
     void again(@Nullable LogFile file, long end) throws IOException {
         if (file == null || file.size() < end) {
             out.accept("the last lines that were read before the stop are in no file of " + log
@@ -67,7 +71,11 @@ final class FollowNotes {
         }
     }
 
-    /** @param seen false if the log only has its old number, which a new file may have got */
+    /**
+     * Warns that rotation by copy and truncation may lose lines.
+     *
+     * @param seen false if the only evidence is the log's old inode number, which a new file may have got
+     */
     void truncated(LogFile copy, boolean seen) {
         once(
                 "truncated",
@@ -103,7 +111,11 @@ final class FollowNotes {
                         + " in two, the next line is its rest");
     }
 
-    /** @param file has only bytes with which the newest file begins; null if there is none */
+    /**
+     * Reports a file that has long counted as a copy of the newest file.
+     *
+     * @param file has only bytes with which the newest file begins; null if there is none
+     */
     void copy(@Nullable LogFile file, long nowNs) {
         if (file == null) {
             copy.ends();
@@ -119,7 +131,7 @@ final class FollowNotes {
                         + ", so that file is taken for a copy, and these lines are stored once");
     }
 
-    /** Names the files that the numbers of app.log.3 and the next file say are missing. */
+    /** Reports a missing file between two rotated files, by the numbers in names such as app.log.3. */
     private void holes(LogFile left, LogFile next, Listing listing) {
         int from = LogNames.number(left.name());
         boolean isLive = next.equals(listing.live());
@@ -147,7 +159,11 @@ final class FollowNotes {
         }
     }
 
-    /** @param left the file that was read to its end; null if it is gone */
+    /**
+     * Reports possible losses when the follower moves on to the next file.
+     *
+     * @param left the file that was read to its end; null if it is gone
+     */
     void leaving(Whereabouts seen, @Nullable LogFile left, LogFile next, Progress progress) throws IOException {
         long offset = progress.current().offset();
         if (left == null && offset > 0) {

@@ -16,23 +16,23 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The file in which {@code append --follow-file} keeps its place: a JSON object on the first line, and a line for each neighbour. It is written before each request, so after a
- * crash the same lines are sent again under the same number, and the server stores them once.
+ * The file in which {@code append --follow-file} stores its position: a JSON object on the first line, and a line for each {@link Progress.Stranger}. The file
+ * is written before each request, so after a crash the same lines are sent again under the same number, and the server stores them once.
  *
- * <p>The file is locked while it is open. One thread.
+ * <p>The file is locked while it is open. Not thread-safe.
  */
 public class FollowState implements Closeable {
     private static final int BYTES_MAX = 1 << 20;
 
     /**
-     * A request that may have been sent. One without lines says that all before it are stored.
+     * A request that may have been sent. One without lines says that all earlier requests are stored.
      *
      * @param stream name of the stream
      * @param producer id of the producer
      * @param seq number of the request
-     * @param from place of its first line
-     * @param end offset behind its last line
-     * @param progress the progress behind its last line; at {@code from} if the file doesn't have it
+     * @param from position of its first line
+     * @param end offset after its last line
+     * @param progress the progress after its last line; at {@code from} if the file doesn't have it
      */
     public record Sending(String stream, String producer, long seq, Place from, long end, Progress progress) {
         private String json() {
@@ -103,7 +103,7 @@ public class FollowState implements Closeable {
         return place;
     }
 
-    /** None for a line that a kill has left half written. */
+    /** Parses one stranger; none for a line that a kill has left half written. */
     private static Stream<Progress.Stranger> stranger(String line) {
         try {
             JsonFields fields = JsonFields.of(line.getBytes(StandardCharsets.UTF_8));
@@ -139,7 +139,7 @@ public class FollowState implements Closeable {
         }
     }
 
-    /** The last request that was noted; null if there is none yet. */
+    /** The last request that was recorded; null if there is none yet. */
     public @Nullable Sending read() throws IOException {
         ByteBuffer bytes = ByteBuffer.allocate(BYTES_MAX);
         while (file.read(bytes, bytes.position()) > 0) {
@@ -150,7 +150,7 @@ public class FollowState implements Closeable {
             return null;
         }
         try {
-            // Behind the lines may be the rest of a longer state.
+            // The rest of an older, longer state may follow the lines.
             return Sending.of(
                     JsonFields.of(text.lines().findFirst().orElse("").getBytes(StandardCharsets.UTF_8)),
                     text.lines().skip(1));

@@ -6,8 +6,8 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Takes lines from a {@link GrowingFile} to the server, each once. A request is noted in the {@link FollowState} before it is sent, and the
- * next process begins with that request, in case it wasn't stored. One thread.
+ * Sends the lines of a {@link GrowingFile} to the server, each once. A request is recorded in the {@link FollowState} before it is sent, and the next process
+ * begins with that request, in case it wasn't stored. Not thread-safe.
  */
 public final class Follower {
     /** The requests of one producer. */
@@ -43,8 +43,8 @@ public final class Follower {
     }
 
     /**
-     * The lines of the last request of the process before, as far as a file still has them. Send them under that request's number before
-     * the first {@link #step}, and go on as another producer: nobody knows whether that number is used up.
+     * Returns the lines of the previous process's last request, as far as a file still has them. Send them under that request's number before the first {@link
+     * #step}, and continue as another producer, because it is unknown if that number is used up.
      */
     public List<byte[]> inDoubt() throws IOException {
         return last == null ? List.of() : file.again(last.from(), last.end());
@@ -72,7 +72,7 @@ public final class Follower {
         return true;
     }
 
-    /** Notes that no request is in doubt. The server forgets a producer after a day, and would then store a repeated request again. */
+    /** Records that no request is in doubt. The server forgets a producer after a day, and would then store a repeated request again. */
     private void settle(Requests requests) throws IOException {
         Progress now = file.progress();
         if (settled == null

@@ -12,13 +12,13 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A log file that another program writes and rotates, read line by line, each once. After a rotation, the rest of the old file is read
- * first, and then the files that came after it. Rotation may rename, copy and truncate, and compress.
+ * A log file that another program writes and rotates, read line by line, each once. After a rotation, the rest of the old file is read first, and then the
+ * newer files. Rotation may rename, copy and truncate, and compress.
  *
- * <p>Each step lists the files anew, and {@link Whereabouts} tells which is which. So a follower that runs and one that starts again go the
- * same way. Files change while they are read; a step counts only if a second listing after it gives the same answer.
+ * <p>Each step lists the files anew, and {@link Whereabouts} identifies them. So a running follower and a restarted one behave alike. Files change while they
+ * are read, so a step counts only if a second listing after it has the same result.
  *
- * <p>One thread.
+ * <p>Not thread-safe.
  */
 final class GrowingFile {
     /** Time for a writer to end its last line in a rotated file, and for a file that is missing to turn up. */
@@ -31,12 +31,12 @@ final class GrowingFile {
     private final LogFolder folder;
     private final FollowNotes notes;
     private Progress progress;
-    /** The file in which the current place was last read. Its writer may go on after it was deleted or moved away. */
+    /** The file in which the current position was last read. Its writer may continue after it was deleted or moved away. */
     private @Nullable LogFile open;
 
     private long waitingSinceNs = Long.MAX_VALUE;
 
-    /** The next lines lie behind this place, which is the {@link #CURRENT} one or has this index among the earlier ones. */
+    /** The position after which the next lines lie, with its file. The index is {@link #CURRENT}, or that of an earlier position. */
     private record Source(int index, Place place, LogFile file) {}
 
     /** @param progress null to begin at the beginning of the newest file */
@@ -46,12 +46,12 @@ final class GrowingFile {
         this.progress = progress == null ? steadily(this::beginning) : progress;
     }
 
-    /** The knowledge that a later process needs to go on behind all lines that were read. */
+    /** The state that a later process needs to continue after all lines that were read. */
     Progress progress() {
         return progress;
     }
 
-    /** Reads the next whole lines, at most so many and about so many bytes; null if there are none at the moment. */
+    /** Reads the next whole lines, up to {@code linesMax} and about {@code bytesMax}; null if there are none at the moment. */
     @Nullable
     LogLines next(int linesMax, int bytesMax, long nowNs) throws IOException {
         try {
@@ -84,16 +84,16 @@ final class GrowingFile {
         } catch (NoSuchFileException e) {
             return null; // rotated just now
         } catch (AccessDeniedException e) {
-            notes.denied(e, nowNs); // Rotation creates a file first, and then gives the rights.
+            notes.denied(e, nowNs); // Rotation creates a file first, and then sets its permissions.
             return null;
         }
     }
 
     /**
-     * Reads the lines of an earlier process's last request again, as far as a file still has them, and goes behind them.
+     * Reads the lines of an earlier process's last request again, as far as a file still has them, and moves past them.
      *
-     * @param from the place of the first line
-     * @param end the offset behind the last one
+     * @param from the position of the first line
+     * @param end the offset after the last one
      */
     List<byte[]> again(Place from, long end) throws IOException {
         return from.offset() == end ? List.of() : steadily(() -> readAgain(from, end));
@@ -107,7 +107,7 @@ final class GrowingFile {
                 file = seen.earlier(i);
             }
         }
-        // A state file that has only the place before the request may stand in the middle of a code unit.
+        // A state file that has only the position before the request may point into the middle of a code unit.
         boolean isBefore = progress.current().equals(from);
         Place first = file != null && isBefore && from.offset() > 0 ? measured(file, from) : from;
         List<byte[]> lines = List.of();
@@ -147,7 +147,7 @@ final class GrowingFile {
         return new Whereabouts(progress, folder.list(open));
     }
 
-    /** The oldest place behind which there is a whole line. */
+    /** Finds the oldest position after which there is a whole line; null if there is none. */
     private @Nullable Source source(Whereabouts seen) throws IOException {
         for (int i = 0; i < progress.earlier().size(); i++) {
             LogFile file = seen.earlier(i);
@@ -164,7 +164,10 @@ final class GrowingFile {
                 && !LogLines.read(file, place, Limit.of(1, 1), NOTHING).isEmpty();
     }
 
-    /** The open file if it has left the folder, unless the newest file has taken its place. Otherwise the one that was found. */
+    /**
+     * Returns the file of the current position. That is the open file if it has left the folder, unless the newest file has replaced it; otherwise the one that
+     * was found.
+     */
     private @Nullable LogFile fileOfCurrent(Whereabouts seen) throws IOException {
         LogFile found = seen.current();
         Place place = progress.current();
@@ -203,12 +206,12 @@ final class GrowingFile {
         return read;
     }
 
-    /** False if the file was truncated during its first read, which no place can tell. */
+    /** False if the file was truncated during its first read, which no position would show. */
     private static boolean startsAsRead(LogFile file, LogLines read) throws IOException {
         return read.from().offset() > 0 || file.behindNuls(0) == read.to().start();
     }
 
-    /** The first half of a line that a copy has cut in two, if the offset of the second half proves that nothing lay between. */
+    /** Returns the first half of a line that a copy has cut in two, if the offset of the second half shows that nothing lay between. */
     private byte[] begunLine(Whereabouts seen, LogFile file, Place place) throws IOException {
         int last = progress.earlier().size() - 1;
         LogFile copy = place.offset() == 0 ? seen.earlier(last) : null;
@@ -246,7 +249,7 @@ final class GrowingFile {
         return first.with(List.of(), new Whereabouts(first, listing).strangers(true));
     }
 
-    /** Notes where the places were found, and which files lie beside the log. */
+    /** Records in which files the positions were found, and which files lie beside the log. */
     private void learn(Whereabouts seen) throws IOException {
         LogFile found = seen.current();
         LogFile live = seen.listing().live();
@@ -259,7 +262,7 @@ final class GrowingFile {
             notes.truncated(found, live.equals(open));
         }
         open = fileOfCurrent(seen);
-        // The time at which a place was reached tells its copy, so the copy mustn't change that time.
+        // The time at which a position was reached identifies its copy, so a shorter copy mustn't change that time.
         boolean moves = found != null && found.size() >= place.offset();
         progress = new Progress(
                 found != null && moves ? place.in(found) : place,
@@ -269,7 +272,7 @@ final class GrowingFile {
                 found == null || found.equals(live) ? progress.rotatedName() : found.name());
     }
 
-    /** The earlier places whose files are still there. */
+    /** The earlier positions whose files still exist. */
     private List<Place> earlier(Whereabouts seen) {
         List<Place> earlier = new ArrayList<>();
         for (int i = 0; i < progress.earlier().size(); i++) {
@@ -288,7 +291,7 @@ final class GrowingFile {
     /** Goes to the beginning of the next file. False if the files have changed meanwhile. */
     private boolean leave(Whereabouts seen, List<LogFile> later) throws IOException {
         LogFile next = later.get(0);
-        var unused = next.channel(); // While it is open, no other file can get its number.
+        var unused = next.channel(); // While the file is open, no other file can get its inode number.
         Whereabouts after = look();
         if (source(after) != null
                 || !Objects.equals(after.current(), seen.current())

@@ -13,14 +13,14 @@ import java.util.zip.ZipException;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A rotated file that was compressed, read as its content. Gzip can be read only from its beginning, so this class keeps what is asked for
- * again and again: the size, the head, some marks, and a window around the last read. Nothing is written to disk.
+ * A rotated file that was compressed, read as its content. Gzip can be read only from its beginning, so this class caches the values that are needed often: the
+ * size, the head, some checksums, and a window around the last read. Nothing is written to disk.
  */
 final class GzipLogFile extends LogFile {
     private static final int MARKS_MAX = 64;
     private static final byte[] NOTHING = {};
 
-    /** The content, measured in one pass. {@code head} lies at {@code start}, behind the leading NULs. */
+    /** The content, measured in one pass. {@code head} lies at {@code start}, after the leading NULs. */
     @SuppressWarnings("ArrayRecordComponent") // never compared
     private record Survey(long size, long start, byte[] head) {}
 
@@ -29,7 +29,7 @@ final class GzipLogFile extends LogFile {
     private @Nullable InputStream content;
     private boolean damaged;
 
-    // The bytes that were last inflated; the content goes on behind them.
+    // The bytes that were last inflated; the content continues after them.
     private byte[] window = NOTHING;
     private long windowOffset;
 
@@ -110,7 +110,7 @@ final class GzipLogFile extends LogFile {
                 size += block.length;
             }
             survey = new Survey(size, start < 0 ? size : start, head);
-            var unusedMark = mark(size); // while the window is there
+            var unusedMark = mark(size); // cache the checksum while the window still has these bytes
         }
         return survey;
     }
@@ -145,7 +145,7 @@ final class GzipLogFile extends LogFile {
         }
     }
 
-    /** Fills an array from an index on, as far as the content goes. Returns the index behind the last byte. */
+    /** Fills an array from an index on, as far as the content goes. Returns the index after the last byte. */
     private int fill(byte[] bytes, int from) throws IOException {
         int at = from;
         try {

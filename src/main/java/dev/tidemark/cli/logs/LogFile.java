@@ -17,8 +17,8 @@ import java.util.zip.CRC32;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One file of a log, whatever its name becomes. The file is opened when its bytes are first needed, and can still be read after it was
- * deleted. One thread.
+ * One file of a log, whatever its name becomes. The file is opened when its bytes are first needed, and can still be read after it was deleted. Not
+ * thread-safe.
  */
 public sealed class LogFile implements Closeable permits GzipLogFile {
     /** Length of the beginning by which a file is recognised. */
@@ -29,7 +29,7 @@ public sealed class LogFile implements Closeable permits GzipLogFile {
 
     /** A file as its folder lists it. */
     record Entry(Path path, long inode, long modifiedUs, long size) {
-        /** Null if there is no such file, or if it is no regular one. */
+        /** Reads a file's attributes; null if there is no such file, or if it isn't a regular one. */
         static @Nullable Entry of(Path path) throws IOException {
             try {
                 Map<String, Object> all = Files.readAttributes(path, "unix:ino,lastModifiedTime,size,isRegularFile");
@@ -57,7 +57,7 @@ public sealed class LogFile implements Closeable permits GzipLogFile {
         this.entry = entry;
     }
 
-    /** Takes over what a new listing says of the file. */
+    /** Updates the file from a new listing. */
     void listedAs(Entry now) {
         if (now.size() != entry.size() || now.modifiedUs() != entry.modifiedUs()) {
             changed();
@@ -130,7 +130,7 @@ public sealed class LogFile implements Closeable permits GzipLogFile {
         }
     }
 
-    /** The place at the end of the content. */
+    /** The position at the end of the content. */
     Place end() throws IOException {
         if (end == null) {
             long size = size();
@@ -154,7 +154,7 @@ public sealed class LogFile implements Closeable permits GzipLogFile {
         return channel;
     }
 
-    /** True if the file is open, so that no other file can get its number, and was read since the last call. */
+    /** True if the file is open, so that no other file can get its inode number, and was read since the last call. */
     boolean isInUse() {
         boolean was = used && channel != null;
         used = false;

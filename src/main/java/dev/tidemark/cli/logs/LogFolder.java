@@ -21,8 +21,8 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Lists a log and the files that may be its rotated parts: those beside it, and those beside each target if the log is a symbolic link.
- * Keeps the files open that are being read. One thread.
+ * Lists a log and the files that may be its rotated parts: those beside it, and those beside each target if the log is a symbolic link. Keeps the files open
+ * that are being read. Not thread-safe.
  */
 public class LogFolder implements Closeable {
     private static final int LINKS_MAX = 40;
@@ -32,7 +32,7 @@ public class LogFolder implements Closeable {
      *
      * @param live the newest file, which has the log's name; null if it is missing
      * @param rotated the others that have content, without compressed files that are still being made
-     * @param opaque those that can't be read, for want of the right or because of their compression
+     * @param opaque those that can't be read, for lack of permission or because of their compression
      * @param names names of the log: its own and those of its targets
      */
     record Listing(@Nullable LogFile live, List<LogFile> rotated, Set<Entry> opaque, List<LogNames> names) {
@@ -44,7 +44,7 @@ public class LogFolder implements Closeable {
             return names.stream().anyMatch(name -> name.isDated(file.name()));
         }
 
-        /** True if the newest file begins with all of the file: that is a copy, and the truncation is still to come. */
+        /** True if the newest file begins with this file's whole content. This file is then a copy, and the truncation is still to come. */
         boolean isCopyOfLive(LogFile file) throws IOException {
             return live != null && file.end().isIn(live);
         }
@@ -73,7 +73,7 @@ public class LogFolder implements Closeable {
         return path;
     }
 
-    /** True if {@code other} is the newest file, or could be taken for a rotated one. */
+    /** True if {@code other} is the newest file, or could be mistaken for a rotated one. */
     public boolean wouldRead(Path other) throws IOException {
         Path file = other.toAbsolutePath().normalize();
         String name = file.getFileName().toString();
@@ -164,7 +164,7 @@ public class LogFolder implements Closeable {
         return entries.stream().collect(Collectors.toMap(Entry::path, Entry::inode, (a, b) -> a));
     }
 
-    /** The newest file first. */
+    /** Lists the log and the files with similar names, the log itself first. */
     List<Entry> entries(List<Path> aliases) throws IOException {
         List<Path> paths = new ArrayList<>(List.of(path));
         for (Path log : aliases) {
@@ -194,7 +194,7 @@ public class LogFolder implements Closeable {
         return entries;
     }
 
-    /** A neighbour that is a broken link mustn't stop the follower. */
+    /** Like {@link Entry#of}, but ignores a neighbour that can't be examined, so that a broken link doesn't stop the follower. */
     private @Nullable Entry entryOrNone(Path file) throws IOException {
         try {
             return Entry.of(file);

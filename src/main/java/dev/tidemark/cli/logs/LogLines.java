@@ -9,12 +9,12 @@ import java.util.List;
 /**
  * Lines that were read from one file of a log.
  *
- * @param from the place before the first line
- * @param to the place behind the last one
+ * @param from the position before the first line
+ * @param to the position after the last one
  * @param lines UTF-8, without their ends
  */
 record LogLines(Place from, Place to, List<byte[]> lines) {
-    /** A line that is longer is cut. No server takes it anyway. */
+    /** Longest line. A longer one is cut, and no server would accept it anyway. */
     private static final int LINE_BYTES_MAX = 64 << 20;
 
     private static final int BLOCK_BYTES = 16 << 10;
@@ -23,7 +23,7 @@ record LogLines(Place from, Place to, List<byte[]> lines) {
      * Limits of a read.
      *
      * @param lines number of lines
-     * @param bytes no line is begun behind so many bytes
+     * @param bytes no line is begun after this many bytes
      * @param end offset at which the read stops
      * @param unended true if the text before {@code end} is a line even without a line end
      */
@@ -72,7 +72,7 @@ record LogLines(Place from, Place to, List<byte[]> lines) {
             if (isLast) {
                 break;
             }
-            // NULs before a line are passed without being kept, because there may be gigabytes of them.
+            // NULs before a line are skipped without being kept, because there may be gigabytes of them.
             long next = at > 0 ? offset + at : file.behindNuls(offset) / unit * unit;
             length = next == offset ? 2 * length : BLOCK_BYTES;
             offset = next;
@@ -80,7 +80,7 @@ record LogLines(Place from, Place to, List<byte[]> lines) {
         return new LogLines(from, lines.isEmpty() ? from : Place.at(file, start, done, encoding), lines);
     }
 
-    /** A writer that goes on after a truncation writes no mark again. Its text has NULs if it is still UTF-16. */
+    /** Detects a file's encoding. A writer that continues after a truncation writes no new byte order mark, but its text has NULs if it is still UTF-16. */
     private static TextEncoding encodingOf(LogFile file, long start, TextEncoding before) throws IOException {
         byte[] head = file.bytes(start < TextEncoding.MARK_BYTES_MAX ? 0 : start, LogFile.MARK_BYTES);
         TextEncoding marked = TextEncoding.of(head, head.length);

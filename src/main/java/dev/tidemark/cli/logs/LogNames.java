@@ -6,7 +6,7 @@ import java.util.Set;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
-/** The names that the rotated files of a log may have. A name alone never proves that a file belongs to the log. */
+/** The names that the rotated files of a log may have. A name alone never shows that a file belongs to the log. */
 final class LogNames {
     private static final String GZIP = ".gz";
     private static final String DATE = "(\\d{6,}|\\d{4}[-._]\\d\\d|\\d\\d[-._]\\d\\d[-._]\\d{4})[-._:T\\d]*Z?";
@@ -32,7 +32,7 @@ final class LogNames {
         dated = Pattern.compile(stem + "[-._](?!\\d{6,7}\\D)" + DATE + ending);
     }
 
-    /** True for app.log.1, app.log.old, app-2.log and the like, also compressed. Such a file is read if it holds the place. */
+    /** True for app.log.1, app.log.old, app-2.log and the like, also compressed. Such a file is read if it holds the follower's position. */
     boolean mayBeRotated(String name) {
         return !name.endsWith(".tidemark") && (possible.matcher(unpacked(name)).matches() || name.equals(log + GZIP));
     }
@@ -88,7 +88,7 @@ final class LogNames {
         return files.stream().sorted(byName ? names : times).toList();
     }
 
-    /** Gives all numbers one length, so that part 10 of a day comes behind part 9. */
+    /** Pads all numbers to one length, so that part 10 of a day sorts after part 9. */
     private static String padded(String name) {
         return DIGITS.matcher(unpacked(name))
                 .replaceAll(digits -> "0".repeat(Math.max(0, 20 - digits.group().length())) + digits.group());

@@ -5,18 +5,18 @@ import java.util.List;
 /**
  * All that a follower knows of a log and its rotated files.
  *
- * @param current the place behind the newest line that was read
- * @param earlier the places at which earlier files were left, oldest first; a slow writer may add lines there
- * @param strangers files that lay beside the log before its next rotation, so they are no later part of it
+ * @param current the position after the newest line that was read
+ * @param earlier the positions at which earlier files were left, oldest first; a slow writer may add lines there
+ * @param strangers files that lay beside the log before its next rotation, so they aren't a later part of it
  * @param sinceUs files that were last changed before this time are history, Unix microseconds
- * @param rotatedName name of the last rotated file that held a place, which shows how the others are named; empty if there was none
+ * @param rotatedName name of the last rotated file that held a position, which shows how the others are named; empty if there was none
  */
 record Progress(Place current, List<Place> earlier, List<Stranger> strangers, long sinceUs, String rotatedName) {
     /**
      * A file that isn't to be read.
      *
      * @param name hash code of its name
-     * @param end the place at its end
+     * @param end the position at its end
      */
     record Stranger(int name, Place end) {}
 
@@ -25,7 +25,7 @@ record Progress(Place current, List<Place> earlier, List<Stranger> strangers, lo
         strangers = List.copyOf(strangers);
     }
 
-    /** The progress of a state file that has only a place. */
+    /** The progress of a state file that has only a position. */
     static Progress of(Place place) {
         return new Progress(place, List.of(), List.of(), place.modifiedUs() + 1, "");
     }

@@ -13,12 +13,12 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Tells for one listing which file is which. There is one rule: each known place takes the oldest file that has its bytes. A file that is
- * left over is a later part of the log if it was changed since, if it is no stranger, and if its name is of the log's kind.
+ * Identifies the files of one listing. There is one rule: each known position belongs to the oldest file that has its bytes. A remaining file is a later part
+ * of the log if it was changed since, if it isn't a {@link Stranger}, and if its name is of the log's kind.
  *
- * <p>The oldest file is the right one, because several files have the same bytes if a program begins each with the same lines. If the
- * file that was being read is gone, a shorter one counts as its copy if it begins alike for half its length or 64 KiB. The newest 1,000
- * strangers are remembered. Names such as {@code app.2.log} are learnt at the first rotation of lines that were read.
+ * <p>The oldest file is the right one, because several files have the same bytes if a program begins each with the same lines. If the file that was being read
+ * is gone, a shorter one counts as its copy if it begins alike for half its length or 64 KiB. The newest 1,000 strangers are remembered. Names such as {@code
+ * app.2.log} are learnt at the first rotation of lines that were read.
  */
 final class Whereabouts {
     static final int STRANGERS_MAX = 1_000;
@@ -27,11 +27,11 @@ final class Whereabouts {
 
     private final Progress progress;
     private final Listing listing;
-    /** Files that no place has taken, oldest first. */
+    /** Files that belong to no known position, oldest first. */
     private final List<LogFile> rest = new ArrayList<>();
 
     private final Set<LogFile> strangers = new HashSet<>();
-    /** Files of earlier places, by their index in the progress. */
+    /** Files of earlier positions, by their index in the progress. */
     private final Map<Integer, LogFile> earlier = new LinkedHashMap<>();
 
     private final @Nullable LogFile current;
@@ -52,7 +52,7 @@ final class Whereabouts {
             }
         }
         rest.addAll(LogNames.oldestFirst(recent));
-        // Stronger proofs go first: an unchanged file, then the place with more bytes before it.
+        // Stronger evidence goes first: an unchanged file, then the position with more bytes before it.
         findEarlier((left, file) ->
                 file.inode() == left.inode() && file.modifiedUs() == left.modifiedUs() && left.fits(file));
         findEarlier((left, file) -> file.modifiedUs() == left.modifiedUs() && left.fits(file));
@@ -67,19 +67,19 @@ final class Whereabouts {
         boolean holds(Place place, LogFile file) throws IOException;
     }
 
-    /** The file of the current place; null if it is gone. */
+    /** The file of the current position; null if it is gone. */
     @Nullable
     LogFile current() {
         return current;
     }
 
-    /** The file of an earlier place; null if that is history, or gone. */
+    /** The file of an earlier position; null if that is history, or gone. */
     @Nullable
     LogFile earlier(int index) {
         return earlier.get(index);
     }
 
-    /** A file that was passed over because the newest file begins with all of it. */
+    /** A file that was skipped because the newest file begins with all of it. */
     @Nullable
     LogFile copy() {
         return copy;
@@ -89,16 +89,19 @@ final class Whereabouts {
         return listing;
     }
 
-    // ---- places
+    // ---- positions
 
-    /** A state file that has only a place doesn't tell when its file began. Enough bytes before the place prove an older copy. */
+    /**
+     * True if an older file holds the position of a state file that has nothing else, and so doesn't say when its file began. The file must have the same time,
+     * or enough matching bytes.
+     */
     private static boolean isOldProof(Place place, LogFile file) throws IOException {
         boolean isProof = file.modifiedUs() == place.modifiedUs()
                 || (place.offset() > PROOF_BYTES && !(file instanceof GzipLogFile));
         return place.head().isEmpty() && place.offset() > 0 && isProof && place.isIn(file);
     }
 
-    /** True if the file of an earlier place was written to or compressed again. Bytes that other files have, too, don't prove that. */
+    /** True if the file of an earlier position was written to or compressed again. Bytes that other files have too aren't evidence of that. */
     private boolean isChangedInto(Place left, LogFile file, List<LogFile> recent) throws IOException {
         if (left.offset() == 0 || listing.hasFileOf(left.modifiedUs()) || !left.isIn(file)) {
             return false;
@@ -124,7 +127,7 @@ final class Whereabouts {
         LogFile live = listing.live();
         boolean inLive = live != null && place.isIn(live);
         boolean stayed = inLive && live != null && live.inode() == place.inode();
-        // At a file's beginning no bytes tell app-20261224.log from a neighbour.
+        // At a file's beginning, no bytes distinguish app-20261224.log from a neighbour.
         boolean mayBeDated =
                 place.offset() > 0 || (!stayed && progress.rotatedName().isEmpty());
         List<LogFile> usual = rest.stream()
@@ -154,7 +157,7 @@ final class Whereabouts {
         return file == null && inLive ? live : file;
     }
 
-    /** The file of which the given one is a copy after which no truncation came; mostly that is no copy, and is itself the result. */
+    /** Returns the original if {@code holder} is a copy after which no truncation came. Usually {@code holder} isn't a copy, and is returned itself. */
     private LogFile original(LogFile holder, List<LogFile> usual, Place place) throws IOException {
         LogFile file = holder;
         if (place.offset() > 0 && file.inode() == place.inode()) {
@@ -173,8 +176,8 @@ final class Whereabouts {
     }
 
     /**
-     * The copy that ends before the place: the last one that was made before the place was reached. A newer file counts only if no later
-     * part of the log comes before it, because a short file may just begin with the same lines.
+     * Finds the copy that ends before the position: the last one that was made before the position was reached. A newer file counts only if no later part of
+     * the log comes before it, because a short file may just begin with the same lines.
      */
     private @Nullable LogFile shortCopy(List<LogFile> files, Place place) throws IOException {
         LogFile copy = null;
@@ -202,7 +205,7 @@ final class Whereabouts {
 
     // ---- later parts
 
-    /** The files behind the current one in their order; the newest file is the last. */
+    /** The files after the current one in their order; the newest file is the last. */
     List<LogFile> later() throws IOException {
         LogFile live = listing.live();
         if (live != null && live.equals(current)) {
@@ -215,7 +218,7 @@ final class Whereabouts {
             }
         }
         List<LogFile> later = new ArrayList<>(LogNames.oldestFirst(parts));
-        // Only a single file can be a copy under way. Asking about it sooner would inflate it sooner.
+        // Only a single file can be an unfinished copy. Checking each file would inflate compressed ones too early.
         if (later.size() == 1 && listing.isCopyOfLive(later.get(0))) {
             copy = later.remove(0);
         }
@@ -230,7 +233,7 @@ final class Whereabouts {
         return rest.stream().filter(file -> !isOfTheLogsKind(file)).toList();
     }
 
-    /** True for worker.log.2, and for worker-2.log only if the current place was found in a file such as worker-1.log. */
+    /** True for worker.log.2, and for worker-2.log only if the current position was found in a file such as worker-1.log. */
     private boolean isOfTheLogsKind(LogFile file) {
         return isOfKnownKind(file)
                 || (current == null
@@ -254,8 +257,8 @@ final class Whereabouts {
     }
 
     /**
-     * True if the file may be the beginning of a copy of the newest file. Its few bytes can fit any other file of the log. The size is asked
-     * last, because the copy may have been completed, and the newest file truncated, since the listing.
+     * True if the file may be the beginning of a copy of the newest file. Its few bytes can fit any other file of the log. The size is checked last, because
+     * the copy may have been completed, and the newest file truncated, since the listing.
      */
     private boolean mayBeHalfCopied(LogFile file) throws IOException {
         Place end = file.end();
@@ -294,9 +297,9 @@ final class Whereabouts {
     }
 
     /**
-     * The newest files that lie beside the log while the current place is in its newest file.
+     * The newest files that lie beside the log while the current position is in its newest file.
      *
-     * @param isFirst true if no line was read so far, so that the place proves nothing
+     * @param isFirst true if no line was read so far, so that the position is no evidence
      */
     List<Stranger> strangers(boolean isFirst) throws IOException {
         List<LogFile> newest = listing.rotated().stream()

@@ -44,7 +44,7 @@ public final class Arguments {
     }
 
     /**
-     * The arguments, with those decoded again that the locale spoilt.
+     * Returns the arguments, and decodes those again that the locale has garbled.
      *
      * @throws CommandFailure if an argument isn't valid UTF-8
      */
@@ -63,7 +63,7 @@ public final class Arguments {
     /**
      * Decodes again all arguments that have bytes beyond ASCII.
      *
-     * @param decoded as the JVM gave them
+     * @param decoded as the JVM passed them
      * @param commandLine all arguments of the process, each ended by a zero byte
      */
     public static String[] redecode(String[] decoded, byte[] commandLine) {
@@ -111,7 +111,7 @@ public final class Arguments {
         }
     }
 
-    /** The name of a group. The server judges all but an empty one, which has no path. */
+    /** Returns a group's name. The server validates names, but an empty one has no URL, and so is refused here. */
     public static String group(String name) {
         if (name.isEmpty()) {
             throw CommandFailure.usage("the name of a group isn't empty");

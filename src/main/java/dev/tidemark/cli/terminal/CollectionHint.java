@@ -5,7 +5,7 @@ import java.util.Optional;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
-/** Tells somebody who has tried a name such as {@code orders/*} how to read all streams of a prefix. */
+/** Builds the hints for a user who has tried a name such as {@code orders/*}, on how to read all streams of a prefix. */
 public final class CollectionHint {
     private static final Pattern ABSENT = Pattern.compile("there is no stream '([^'*>#]+?)(?:[*>#]+|(?<=/))'");
 
@@ -20,7 +20,7 @@ public final class CollectionHint {
                                 + "' is no wildcard; a prefix needs none, and streams.rules gives settings to all new streams of one");
     }
 
-    /** A message, with the command if it is about such a name. */
+    /** Adds the command that creates a collection to a message, if the message is about a missing stream whose name looks like a pattern. */
     public static String after(String message) {
         Matcher name = ABSENT.matcher(message);
         if (!name.find()) {

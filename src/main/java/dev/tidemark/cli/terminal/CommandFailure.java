@@ -13,7 +13,7 @@ public final class CommandFailure extends RuntimeException {
     private static final Pattern LINE = Pattern.compile("\\bline (\\d{1,9})\\b");
     private static final Pattern NUMBER = Pattern.compile("\\b\\d{1,9}\\b");
 
-    /** A shell removes double quotes, and splits at blanks. */
+    /** The hint for a filter that a shell may have changed, by removing double quotes and splitting at blanks. */
     public static final String QUOTE_FILTER = "in a shell, put the whole filter in single quotes";
 
     // ---- exit codes
@@ -91,7 +91,7 @@ public final class CommandFailure extends RuntimeException {
     }
 
     /**
-     * Describes an answer that isn't a success, in one line.
+     * Describes a response that isn't a success, in one line.
      *
      * @param lineOf turns the number of a line in the request into its number in the input
      */

@@ -15,15 +15,15 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The place of a group, as people write it. The forms that the server knows keep their meaning, so a date alone is UTC. The other forms of a
- * {@link TimeArgument} become a time with a zone.
+ * Parses the position of a group, as people write it. The forms that the server knows keep their meaning, so a date alone is UTC. The other forms of a {@link
+ * TimeArgument} become a time with a zone.
  */
 public final class GroupStart {
     private static final Pattern DATE = Pattern.compile("\\d{4}-\\d\\d-\\d\\d");
 
     private GroupStart() {}
 
-    /** The settings of a group, with {@code after} as the server takes it. */
+    /** The settings of a group, with {@code after} in the form that the server accepts. */
     public static Map<String, @Nullable Object> in(
             Map<String, @Nullable Object> settings, String stream, ServerOptions server, Terminal terminal) {
         Object after = settings.get("after");
@@ -35,7 +35,7 @@ public final class GroupStart {
         return all;
     }
 
-    /** The text for the server, which also refuses all that is no time here. Prints the moment that a time stands for. */
+    /** Converts a typed position for the server, and prints the moment that a time stands for. Any text that isn't a time is left for the server to check. */
     public static String of(String typed, String stream, ServerOptions server, Terminal terminal) {
         Long known = ofServer(typed);
         Long ms = known != null ? known : ofCommands(typed);
@@ -55,7 +55,10 @@ public final class GroupStart {
         }
     }
 
-    /** A number that is probably a count or a date without separators stays refused. */
+    /**
+     * Parses a time in the forms of {@link TimeArgument}; null for other text. A number that is probably a count or a date without separators doesn't count as
+     * a time.
+     */
     private static @Nullable Long ofCommands(String typed) {
         try {
             boolean isOdd = typed.matches("\\d{1,9}|\\d+-\\d+|-\\d+") || TimeText.doubt(typed) != null;
@@ -65,7 +68,7 @@ public final class GroupStart {
         }
     }
 
-    /** In an adopted stream, a number is an id. True too if that can't be found out, so that the server decides. */
+    /** True if the stream is adopted, so that a number is an id. Also true if that can't be found out, so that the server decides. */
     private static boolean isAdopted(TidemarkClient client, String stream) {
         try (InputStream response = client.call("GET", Map.of(), "streams", stream)) {
             Generation generation = Generation.parseOrNull(

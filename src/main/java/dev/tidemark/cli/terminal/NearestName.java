@@ -3,7 +3,7 @@ package dev.tidemark.cli.terminal;
 import java.util.Collection;
 import java.util.Comparator;
 
-/** Finds the name that somebody probably meant, for messages about a mistyped one. */
+/** Finds the name that a user probably meant, for messages about a mistyped one. */
 public final class NearestName {
     private NearestName() {}
 

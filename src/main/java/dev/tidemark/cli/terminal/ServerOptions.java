@@ -54,7 +54,7 @@ public final class ServerOptions {
     private boolean onlyUrl;
 
     /**
-     * Talks to the server. No call is retried, because somebody waits for the answer.
+     * Talks to the server. No call is retried, because a user is waiting.
      *
      * @throws CommandFailure if {@code talk} fails
      */
@@ -62,12 +62,12 @@ public final class ServerOptions {
         return ask(failed -> false, talk);
     }
 
-    /** The same for long work, which tries a call again for a minute as long as {@code retryIf} wants that. */
+    /** Like {@link #ask(Function)}, for long work. A call is retried for up to a minute, as long as {@code retryIf} allows that. */
     public <T> T ask(Predicate<TidemarkException> retryIf, Function<TidemarkClient, T> talk) {
         return ask(builder().retryIf(retryIf).build(), talk);
     }
 
-    /** The same as {@link #ask(Function)}, and reports the server's hints in the header {@code Tidemark-Hint}. */
+    /** Like {@link #ask(Function)}, and reports the server's hints in the header {@code Tidemark-Hint}. */
     public <T> T askWithHints(Consumer<String> hints, Function<TidemarkClient, T> talk) {
         SocketHttpClient watch = new SocketHttpClient(
                 CONNECT_WITHIN,
@@ -87,7 +87,7 @@ public final class ServerOptions {
     }
 
     /**
-     * Begins a client, for a command that retries.
+     * Returns a client's builder, for a command that retries.
      *
      * @throws CommandFailure if the URL or the token can't be used
      */

@@ -22,9 +22,9 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * Input and output of a command. Text is written as UTF-8 in every locale. Files and pipes get events as they are. Other text, and all
- * that a terminal gets, has no control character but line feed and tab, because whoever writes an event or a name could drive it. One thread at a time, but notes may come
- * from any.
+ * Input and output of a command. Text is written as UTF-8 in every locale. Files and pipes get events as they are. Other text, and all that a terminal gets,
+ * has no control character but line feed and tab, because the writer of an event or a name could otherwise control the terminal. One thread at a time, but
+ * notes may come from any.
  */
 public final class Terminal {
     /** Thrown when nobody reads our output any more. The command then ends quietly. */
@@ -117,7 +117,7 @@ public final class Terminal {
         return outIsTerminal;
     }
 
-    /** Asks a question that is answered with y or n. If nobody sits at a terminal, the answer is yes. */
+    /** Asks a question with the choices y and n. Returns true without asking if there is no terminal. */
     public boolean agrees(String question) {
         if (!canAsk()) {
             return true;
@@ -156,12 +156,12 @@ public final class Terminal {
                 .getBytes(StandardCharsets.UTF_8);
     }
 
-    /** A name or a message of others as a part of one line: with {@code ?} for each control character. */
+    /** Makes untrusted text safe as a part of one line, with {@code ?} for each control character. */
     public static String inLine(String text) {
         return Problem.visible(text.replaceAll("\\p{Cc}", "?"));
     }
 
-    /** Prints text for people. A pipe often ends at a terminal too. */
+    /** Prints text for people. Control characters are escaped in a pipe too, because a pipe often ends at a terminal. */
     public void print(String text) {
         print(escaped(text.getBytes(StandardCharsets.UTF_8)));
     }

@@ -13,8 +13,8 @@ import java.util.Locale;
 import java.util.regex.Pattern;
 
 /**
- * Times as people write them, for all options that take one. A time without a zone is local, and so are the times that commands print. One
- * that was printed can be given again.
+ * Times as people write them, for all options that take one. A time without a zone is local, and so are the times that commands print. A printed time is valid
+ * as input.
  */
 public final class TimeArgument {
     /** Describes the allowed forms in the help of an option. */
@@ -91,7 +91,7 @@ public final class TimeArgument {
         return text.indexOf(':') == 2;
     }
 
-    /** A time as the parameter of a request. The server would take ten digits for seconds. */
+    /** Formats a time as the parameter of a request. Ten digits are written as RFC 3339, because the server would read them as seconds. */
     public static String parameter(long ms) {
         String digits = Long.toString(ms);
         return digits.length() == 10 ? Instant.ofEpochMilli(ms).toString() : digits;
