@@ -12,7 +12,7 @@ import org.jspecify.annotations.Nullable;
  * @param port TCP port, which the edges of one Vert.x instance share; 0 picks a free one for this edge alone
  * @param hosts names that a {@code Host} header may have, besides the loopback ones and the listen address; if a port is given, that must match too
  * @param allowedOrigins origins ({@code scheme://host[:port]}) that may use CORS and WebSocket besides the server's own
- * @param limits greatest sizes of bodies and answers
+ * @param limits greatest sizes of bodies and responses
  * @param headerBytesMax most bytes of headers; more get 431
  * @param subscriberBufferBytes bytes that may wait for one slow reader or subscriber
  * @param webSocketCompression true if events are compressed for WebSocket clients that offer it

@@ -19,7 +19,7 @@ import java.util.List;
 import java.util.UUID;
 import org.jspecify.annotations.Nullable;
 
-/** Runs a {@link Follower} until the process is stopped: {@code append --follow-file}. One thread. */
+/** Runs a {@link Follower} until the process is stopped: {@code append --follow-file}. Not thread-safe. */
 final class FollowFileRun {
     private static final int LINES_MAX = 1_000;
     /** Leaves room in a request for lines that become text. */

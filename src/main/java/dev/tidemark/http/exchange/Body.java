@@ -23,7 +23,7 @@ public final class Body {
     private static final long READ_AWAY_MAX = 256 << 10;
     /** Largest body that may come with a request that needs none. */
     private static final int DISCARDED_BYTES_MAX = 64 << 10;
-    /** Speed that a body must keep. A slower body falls further and further behind, until it is refused. */
+    /** Least speed of a body. A slower body lags its schedule more and more, until it is refused. */
     private static final long BYTES_A_SECOND = 64 << 10;
 
     private final Exchange exchange;

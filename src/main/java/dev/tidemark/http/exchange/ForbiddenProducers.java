@@ -7,7 +7,7 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Slows down producers of the Durable Streams protocol that may not write. Their client treats each 403 as a stale epoch: it repeats the request at once, and
- * never shows the reason. Any thread.
+ * never shows the reason. Thread-safe.
  */
 final class ForbiddenProducers {
     static final long PAUSE_MS = 1_000;
