@@ -15,7 +15,7 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Links between pages lead somewhere, and the README leads to every page. */
+/** Links between pages lead somewhere, and the index of the manual leads to every page. */
 class LinksTest {
     private static final Pattern LINK = Pattern.compile("]\\((?!https?:)([^)\\s]+)\\)");
     private static final Pattern HEADING = Pattern.compile("(?m)^#+ (.*)$");
@@ -52,11 +52,14 @@ class LinksTest {
     }
 
     @Test
-    void theReadmeLinksEveryPageOfTheManual() throws IOException {
-        List<String> linked = links(Page.of("README.md"));
-        List<String> missing = Page.all().stream()
-                .map(page -> page.file().toString())
-                .filter(file -> file.startsWith("docs/") && !linked.contains(file))
+    void theReadmeLinksTheIndexAndTheIndexLinksEveryPage() throws IOException {
+        Page index = Page.of("docs/README.md");
+        assertTrue(links(Page.of("README.md")).contains(index.file().toString()));
+        List<Path> linked =
+                links(index).stream().map(index.file()::resolveSibling).toList();
+        List<Path> missing = Page.all().stream()
+                .map(Page::file)
+                .filter(file -> file.startsWith("docs") && !file.equals(index.file()) && !linked.contains(file))
                 .toList();
         assertEquals(List.of(), missing);
     }
